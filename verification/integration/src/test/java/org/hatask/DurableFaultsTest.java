@@ -256,7 +256,7 @@ class DurableFaultsTest {
                 .report()
                 .status()
                 .canRun()
-                .get(HaReport.Work.DURABLE)));
+                .get(HaReport.TaskCategory.DURABLE)));
         for (FlakyStore line : LINES.values()) {
             // Whose claims had failed says after the first good one that this is over, so before the second.
             Claiming.set(line, NetworkState.CONNECTED);
@@ -267,15 +267,15 @@ class DurableFaultsTest {
         LINES.get("n1").set(NetworkState.DISCONNECTED);
         // Longer than a lease: without one, nothing is asked for any more.
         await().during(Duration.ofSeconds(6))
-                .until(() -> !endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
+                .until(() -> !endpoint.report().status().canRun().get(HaReport.TaskCategory.DURABLE));
         String whileAway = output.toString().substring(before);
-        assertThat(endpoint.report().status().level()).isEqualTo(HaReport.Level.OUTAGE);
+        assertThat(endpoint.report().status().level()).isEqualTo(HaReport.StatusLevel.OUTAGE);
         LINES.get("n1").set(NetworkState.CONNECTED);
 
         assertThat(whileAway)
                 .containsOnlyOnce("The task store does not respond: cut off")
                 .doesNotContain("responds again", "background job");
-        await().until(() -> endpoint.report().status().canRun().get(HaReport.Work.DURABLE));
+        await().until(() -> endpoint.report().status().canRun().get(HaReport.TaskCategory.DURABLE));
         assertThat(output.toString().substring(before)).containsOnlyOnce("The task store responds again after");
     }
 

@@ -21,7 +21,7 @@ final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironme
     }
 
     static void check(ConfigurableEnvironment environment) {
-        if (isAheadOfTime() && !HaDefaults.isAlone(environment) && isCold(environment)) {
+        if (isAheadOfTime() && !HaDefaults.isStandalone(environment) && isCold(environment)) {
             throw new InvalidPrimaryOnlyException(
                     "ha.standby is cold, but the application is processed ahead of time, when nobody knows which node is the"
                             + " primary.",
@@ -37,7 +37,7 @@ final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironme
     /** That a value is invalid is said elsewhere. */
     private static boolean isCold(ConfigurableEnvironment environment) {
         try {
-            return HaStandbyAutoConfiguration.OnColdStandby.isWanted(environment);
+            return HaStandbyAutoConfiguration.OnColdStandby.isConfigured(environment);
         } catch (BindException e) {
             return false;
         }

@@ -20,12 +20,12 @@ public final class ApplicationBreakers {
                 new Class<?>[] {CircuitBreakerRegistry.class},
                 (proxy, method, arguments) -> "getAllCircuitBreakers".equals(method.getName())
                         ? registry.getAllCircuitBreakers().stream()
-                                .filter(breaker -> isWanted(breaker, named))
+                                .filter(breaker -> isIncluded(breaker, named))
                                 .collect(Collectors.toSet())
                         : AopUtils.invokeJoinpointUsingReflection(registry, method, arguments));
     }
 
-    private static boolean isWanted(CircuitBreaker breaker, Set<String> named) {
+    private static boolean isIncluded(CircuitBreaker breaker, Set<String> named) {
         return !NodeBreakers.isNodeBreaker(breaker) || named.contains(breaker.getName());
     }
 }

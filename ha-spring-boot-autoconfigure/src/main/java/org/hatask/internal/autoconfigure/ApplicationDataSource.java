@@ -50,7 +50,7 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
     }
 
     /** It was found by its name, so nothing else tells that it has to be closed later. */
-    void isUsedBy(String bean) {
+    void registerDependent(String bean) {
         beans.registerDependentBean(name, bean);
     }
 

@@ -16,22 +16,22 @@ final class ClusterKeyLookup {
     /**
      * @throws MissingSecretException when the nodes may be on several machines, and something is missing that keeps strangers out
      */
-    static ClusterKeys find(HaProperties.Security security, MeetingPlace place) {
+    static ClusterKeys find(HaProperties.SecurityProperties security, CoordinationEndpoint place) {
         byte[] configured = security.keyBytes();
-        if (!place.isOnThisMachine() && (configured == null || place.isOpen())) {
+        if (!place.isOnThisMachine() && (configured == null || place.isUnauthenticated())) {
             throw MissingSecretException.of(place, configured == null);
         }
-        byte[] own = configured != null ? configured : ofThisMachine(place);
+        byte[] own = configured != null ? configured : readLocalKey(place);
         return new ClusterKeys(Stream.concat(Stream.of(own), security.acceptedKeyBytes().stream())
                 .toList());
     }
 
-    static byte[] ofThisMachine(MeetingPlace place) {
+    static byte[] readLocalKey(CoordinationEndpoint place) {
         Path directory = place.directory();
         try {
             return SecretCheck.bytes(new LocalKeyFile(directory).readOrCreate());
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-            throw MissingSecretException.unkept(directory, e);
+            throw MissingSecretException.forKeyFile(directory, e);
         }
     }
 }

@@ -36,7 +36,7 @@ record CoordinationServer(
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
 
-    private static String connectString(HaProperties.Zookeeper zookeeper) {
+    private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
         String external = zookeeper.connectString();
         if (StringUtils.hasText(external)) {
             return external;
@@ -48,8 +48,8 @@ record CoordinationServer(
                         .servers();
     }
 
-    static MeetingPlace place(HaProperties properties) {
-        HaProperties.Zookeeper zookeeper = properties.zookeeper();
+    static CoordinationEndpoint endpoint(HaProperties properties) {
+        HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
         String servers = connectString(zookeeper);
         String host = properties.ownNode().host();
         // Each machine may have a server of the ensemble, or a proxy to it, at localhost.
@@ -58,7 +58,7 @@ record CoordinationServer(
                 && StringUtils.hasText(host)
                 && !host.equals("::1")
                 && !NodeIdentity.isLoopback(host);
-        return new MeetingPlace(
+        return new CoordinationEndpoint(
                 servers,
                 NodeIdentity.isLoopback(servers) && !expectsOthers,
                 auth(zookeeper) == null,
@@ -66,15 +66,15 @@ record CoordinationServer(
     }
 
     /** Returns {@code ha.zookeeper.auth}, or null if its password is empty, as after a missing file or variable. */
-    private static @Nullable String auth(HaProperties.Zookeeper zookeeper) {
+    private static @Nullable String auth(HaProperties.ZooKeeperProperties zookeeper) {
         String auth = zookeeper.auth();
         return auth == null || auth.matches("[^:]*:\\s*") ? null : auth;
     }
 
     /** Beside the data of the development server, so that only who works with the same data has the same key. */
-    private static Path directory(HaProperties.Zookeeper zookeeper) {
+    private static Path directory(HaProperties.ZooKeeperProperties zookeeper) {
         if (zookeeper.isExternal() || !zookeeper.embedded().ensemble().isEmpty()) {
-            return MeetingPlace.USUAL_DIRECTORY;
+            return CoordinationEndpoint.DEFAULT_DIRECTORY;
         }
         Path configured = zookeeper.embedded().dataDir();
         return configured != null
@@ -82,12 +82,12 @@ record CoordinationServer(
                 : DevelopmentServer.defaultDataDir(zookeeper.embedded().port());
     }
 
-    static CoordinationServer external(HaProperties.Zookeeper zookeeper, String connectString) {
+    static CoordinationServer external(HaProperties.ZooKeeperProperties zookeeper, String connectString) {
         return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), null);
     }
 
     static CoordinationServer ensemble(
-            HaProperties.Zookeeper zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
+            HaProperties.ZooKeeperProperties zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
         EnsembleSettings ensemble = EnsembleSettings.parse(
                 zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
         String connectString = ensemble.connectString(nodeId);
@@ -99,11 +99,12 @@ record CoordinationServer(
         return new CoordinationServer(connectString, own, login, tick, peer);
     }
 
-    static CoordinationServer development(HaProperties.Zookeeper zookeeper, MeetingPlace place, ClusterKeys keys) {
+    static CoordinationServer development(
+            HaProperties.ZooKeeperProperties zookeeper, CoordinationEndpoint place, ClusterKeys keys) {
         // Applications with different keys share this server, so the key file beside its data is accepted, too.
         List<byte[]> accepted = new ArrayList<>(keys.all());
         try {
-            accepted.add(ClusterKeyLookup.ofThisMachine(place));
+            accepted.add(ClusterKeyLookup.readLocalKey(place));
         } catch (MissingSecretException e) {
             log.debug(
                     "No key file in {}: only ha.security.key admits nodes to the development server",

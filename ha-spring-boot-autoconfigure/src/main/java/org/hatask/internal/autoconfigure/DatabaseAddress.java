@@ -58,7 +58,8 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
      * Databases are often reached through a proxy on each machine. So who has given the nodes a key, which those of one machine do not
      * need, may have several machines.
      */
-    MeetingPlace place(boolean hasKey) {
-        return new MeetingPlace(text, isOnThisMachine && !hasKey, false, MeetingPlace.USUAL_DIRECTORY);
+    CoordinationEndpoint endpoint(boolean hasKey) {
+        return new CoordinationEndpoint(
+                text, isOnThisMachine && !hasKey, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
     }
 }

@@ -38,7 +38,7 @@ final class DurableConcurrency {
      * @param taskNames the number of durable and scheduled tasks in this application
      */
     static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {
-        Pool pool = POOL_METADATA_PRESENT ? Pools.find(beans) : null;
+        PoolSize pool = POOL_METADATA_PRESENT ? PoolInspector.find(beans) : null;
         // All names together get twice the slots of one name, so two fifths leave a fifth of the pool free.
         int fitting = pool == null ? threads : Math.max(1, pool.size() * 2 / 5);
         int concurrency = configured != null ? configured : Math.min(threads, fitting);
@@ -74,10 +74,10 @@ final class DurableConcurrency {
      * @param size the connections that the application can use
      * @param known false if the size is assumed
      */
-    private record Pool(int size, boolean known) {}
+    private record PoolSize(int size, boolean known) {}
 
     /** Loaded only if Spring Boot's JDBC support is present. */
-    private static final class Pools {
+    private static final class PoolInspector {
 
         /** Spring Boot's default, assumed if a wrapper or JNDI hides the pool. */
         private static final int ASSUMED_SIZE = 10;
@@ -86,7 +86,7 @@ final class DurableConcurrency {
         private static final int BORROWED = 3;
 
         /** Returns the primary pool, or the smallest pool if none is primary; null if there is no data source. */
-        static @Nullable Pool find(BeanFactory beans) {
+        static @Nullable PoolSize find(BeanFactory beans) {
             DataSourcePoolMetadataProvider metadata = new CompositeDataSourcePoolMetadataProvider(
                     beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
                             .toList());
@@ -95,15 +95,15 @@ final class DurableConcurrency {
             DataSource primary = dataSources.getIfUnique();
             return (primary != null ? Stream.of(primary) : dataSources.stream())
                     .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), borrows))
-                    .min(Comparator.comparing(Pool::size))
+                    .min(Comparator.comparing(PoolSize::size))
                     .orElse(null);
         }
 
-        private static Pool of(@Nullable DataSourcePoolMetadata metadata, boolean borrows) {
+        private static PoolSize of(@Nullable DataSourcePoolMetadata metadata, boolean borrows) {
             Integer max = metadata == null ? null : metadata.getMax();
             int size = max != null && max > 0 ? max : ASSUMED_SIZE;
             int kept = borrows && !(metadata instanceof HikariDataSourcePoolMetadata) ? BORROWED : 0;
-            return new Pool(Math.max(1, size - kept), max != null && max > 0);
+            return new PoolSize(Math.max(1, size - kept), max != null && max > 0);
         }
     }
 }

@@ -12,7 +12,7 @@ public interface EmbeddedServer {
 
     /** The server; null until it listens. Thread-safe. */
     @Nullable
-    Listening listening();
+    RunningServer runningServer();
 
     /**
      * A server that listens. Other types than this one do not name Spring Boot's: without a web server Spring Boot 4 lacks it.
@@ -20,10 +20,10 @@ public interface EmbeddedServer {
      * @param name as people know it, such as {@code TomcatWebServer}
      * @param port below zero where it has none
      */
-    record Listening(String name, int port) {
+    record RunningServer(String name, int port) {
 
-        public static @Nullable Listening of(@Nullable WebServer server) {
-            return server == null ? null : new Listening(server.getClass().getSimpleName(), server.getPort());
+        public static @Nullable RunningServer of(@Nullable WebServer server) {
+            return server == null ? null : new RunningServer(server.getClass().getSimpleName(), server.getPort());
         }
 
         /** Whether it is the one server that takes links in reactive applications. */

@@ -108,10 +108,10 @@ public class HaAutoConfiguration {
                         beans.getBean(ClusterState.class),
                         beans.getBean(StoreGroups.class),
                         beans.getBean(DurableTasks.class),
-                        threadsOfSchedulers(beans)));
+                        schedulerThreadPrefixes(beans)));
     }
 
-    private static List<String> threadsOfSchedulers(ConfigurableListableBeanFactory beans) {
+    private static List<String> schedulerThreadPrefixes(ConfigurableListableBeanFactory beans) {
         return beans.getBeansOfType(TaskScheduler.class, false, false).values().stream()
                 .filter(CustomizableThreadCreator.class::isInstance)
                 .map(scheduler -> ((CustomizableThreadCreator) scheduler).getThreadNamePrefix())
@@ -335,7 +335,7 @@ public class HaAutoConfiguration {
     }
 
     private static WorkerSettings workerSettings(
-            HaProperties.Durable durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
+            HaProperties.DurableProperties durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
         int names = (int) tasks.all().stream().filter(TaskDefinition::isStored).count();
         return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
     }

@@ -60,7 +60,7 @@ class HaConsoleConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(DispatcherServlet.class)
-    static class Servlets {
+    static class ServletConsoleConfiguration {
 
         @Bean
         ConsoleHandler haConsoleHandler(ConsolePage page) {
@@ -81,7 +81,7 @@ class HaConsoleConfiguration {
     /** In reactive ones. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    static class Reactive {
+    static class ReactiveConsoleConfiguration {
 
         @Bean
         ReactiveConsoleHandler haConsoleHandler(ConsolePage page) {

@@ -60,11 +60,11 @@ public class HaCoordinationAutoConfiguration {
     /** Whatever is configured: a node that is a cluster of its own, and those of a test, shall find nobody else. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(MemoryServer.class)
-    static class InMemory {
+    static class MemoryCoordinationConfiguration {
 
         @Bean
-        MeetingPlace haMeetingPlace(MemoryStore store) {
-            return new MeetingPlace(store.name(), true, false, MeetingPlace.USUAL_DIRECTORY);
+        CoordinationEndpoint haCoordinationEndpoint(MemoryStore store) {
+            return new CoordinationEndpoint(store.name(), true, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
         }
 
         @Bean
@@ -81,11 +81,11 @@ public class HaCoordinationAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingBean(MemoryServer.class)
     @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "jdbc")
-    static class ByDatabase {
+    static class JdbcCoordinationConfiguration {
 
         private final ApplicationDataSource source;
 
-        ByDatabase(HaProperties properties, ConfigurableListableBeanFactory beans) {
+        JdbcCoordinationConfiguration(HaProperties properties, ConfigurableListableBeanFactory beans) {
             if (!ClassUtils.isPresent("org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
                 throw new ApplicationDataSource.NoDataSourceException(
                         "ha.coordination.type is jdbc, but Spring JDBC is not on the class path.",
@@ -97,17 +97,17 @@ public class HaCoordinationAutoConfiguration {
         }
 
         @Bean
-        MeetingPlace haMeetingPlace(HaProperties properties) {
+        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties) {
             return DatabaseAddress.of(source.dataSource())
-                    .place(properties.security().key() != null);
+                    .endpoint(properties.security().key() != null);
         }
 
         @Bean
         @DependsOnDatabaseInitialization
         JdbcCoordinationStore haCoordinationStore(
-                HaProperties properties, ClusterName cluster, NodeIdentity identity, MeetingPlace place) {
-            source.isUsedBy("haCoordinationStore");
-            HaProperties.Coordination settings = properties.coordination();
+                HaProperties properties, ClusterName cluster, NodeIdentity identity, CoordinationEndpoint place) {
+            source.registerDependent("haCoordinationStore");
+            HaProperties.CoordinationProperties settings = properties.coordination();
             return JdbcCoordinationStore.create(
                     source.dataSource(),
                     new JdbcCoordinationSettings(
@@ -132,7 +132,7 @@ public class HaCoordinationAutoConfiguration {
     }
 
     @Bean
-    NodeIdentity haNodeIdentity(HaProperties properties, MeetingPlace place, ApplicationContext context) {
+    NodeIdentity haNodeIdentity(HaProperties properties, CoordinationEndpoint place, ApplicationContext context) {
         return new NodeIdentity(properties.ownNode(), place.isOnThisMachine(), context);
     }
 
@@ -145,7 +145,7 @@ public class HaCoordinationAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    ClusterKeys haClusterKeys(HaProperties properties, MeetingPlace place) {
+    ClusterKeys haClusterKeys(HaProperties properties, CoordinationEndpoint place) {
         return ClusterKeyLookup.find(properties.security(), place);
     }
 
@@ -153,7 +153,7 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     @Primary
     DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
-        boolean inZooKeeper = properties.coordination().type() == HaProperties.Coordination.Type.ZOOKEEPER
+        boolean inZooKeeper = properties.coordination().type() == HaProperties.CoordinationProperties.Type.ZOOKEEPER
                 && !(store instanceof MemoryStore);
         return new DeclarationGate(
                 store,
@@ -239,7 +239,7 @@ public class HaCoordinationAutoConfiguration {
                         beans.getBean(MasterElection.class),
                         beans.getBean(CommandHandler.class),
                         duties.getIfAvailable(() -> MasterDuties.NONE))),
-                new Audience(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
+                new MastershipEventPublisher(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
                 threads.duties(),
                 drainLimits(properties, environment));
     }
@@ -256,21 +256,22 @@ public class HaCoordinationAutoConfiguration {
     }
 
     /** Listeners of the application are told on the thread that tells them everything. */
-    private record Audience(Executor later, ClusterEvents events, Supplier<RoleReadiness> readiness)
+    private record MastershipEventPublisher(
+            Executor eventExecutor, ClusterEvents events, Supplier<RoleReadiness> readiness)
             implements MastershipListener {
 
         @Override
         public void onGained(long epoch) {
-            later.execute(() -> {
-                readiness.get().changed();
+            eventExecutor.execute(() -> {
+                readiness.get().update();
                 events.onGained(epoch);
             });
         }
 
         @Override
         public void onLost(long epoch, String cause) {
-            later.execute(() -> {
-                readiness.get().changed();
+            eventExecutor.execute(() -> {
+                readiness.get().update();
                 events.onLost(epoch, cause);
             });
         }
@@ -278,7 +279,7 @@ public class HaCoordinationAutoConfiguration {
         /** Traffic is refused before the beans of the primary stop. */
         @Override
         public CompletableFuture<?> onHandOver(long epoch, String cause) {
-            return CompletableFuture.runAsync(() -> readiness.get().changed(), later);
+            return CompletableFuture.runAsync(() -> readiness.get().update(), eventExecutor);
         }
     }
 }

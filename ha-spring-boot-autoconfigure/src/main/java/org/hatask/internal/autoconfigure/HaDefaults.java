@@ -38,7 +38,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String SOURCE = "ha-defaults";
 
     /** Where Spring Boot's test support has what {@code @SpringBootTest} says, which is never nothing. */
-    private static final String OF_TESTS = "Inlined Test Properties";
+    private static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
 
     /** ZooKeeper and Curator report every lost connection with a stack trace; we say it once, and when it is back. */
     private static final Map<String, String> LOG_LEVELS = Map.of(
@@ -53,14 +53,14 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     "ERROR");
 
     /** They change the application, or tell what else is in it. */
-    private static final List<String> OF_SPRING_CLOUD =
+    private static final List<String> SPRING_CLOUD_ENDPOINTS =
             List.of("refresh", "restart", "pause", "resume", "features", "serviceregistry");
 
-    private static final Pattern BROUGHT = Pattern.compile(
+    private static final Pattern BUNDLED_CLOUD_PACKAGES = Pattern.compile(
             "org\\.springframework\\.cloud\\.(autoconfigure|client|commons|configuration|loadbalancer)\\.");
 
     /** Here people see the nodes' breakers; to change one is for whoever the application allows it. */
-    private static final Map<String, String> OF_RESILIENCE4J = Map.of(
+    private static final Map<String, String> RESILIENCE4J_ENDPOINTS = Map.of(
             "circuitbreakers",
             "read-only",
             "circuitbreakerevents",
@@ -82,27 +82,27 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (AheadOfTimeCheck.isAheadOfTime()) {
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
-        if (environment.getPropertySources().contains(OF_TESTS)) {
+        if (environment.getPropertySources().contains(TEST_PROPERTY_SOURCE)) {
             // Only the test itself says otherwise: not the application's files, nor the variables of a machine.
             environment
                     .getPropertySources()
-                    .addAfter(OF_TESTS, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
+                    .addAfter(TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
         if (!isSet(environment, INCLUDE) && isForDevelopment(environment)) {
             defaults.put(INCLUDE, "health,ha");
         }
         if (!hasOtherModulesOfSpringCloud()) {
-            OF_SPRING_CLOUD.forEach(endpoint -> access(environment, defaults, endpoint, "none"));
+            SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> access(environment, defaults, endpoint, "none"));
         }
         if (!ClassUtils.isPresent("io.github.resilience4j.retry.Retry", HaDefaults.class.getClassLoader())) {
-            OF_RESILIENCE4J.forEach((endpoint, access) -> access(environment, defaults, endpoint, access));
+            RESILIENCE4J_ENDPOINTS.forEach((endpoint, access) -> access(environment, defaults, endpoint, access));
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE, defaults));
     }
 
     /** Whether this node is a cluster of its own, as conditions on the property have it; what it may be is checked later. */
-    static boolean isAlone(ConfigurableEnvironment environment) {
+    static boolean isStandalone(ConfigurableEnvironment environment) {
         return "false".equalsIgnoreCase(environment.getProperty(ENABLED));
     }
 
@@ -119,7 +119,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
 
     /** On the development server, and behind no proxy, whose requests would all come from this machine. */
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
-        return !isAlone(environment)
+        return !isStandalone(environment)
                 && Stream.of(
                                 "ha.zookeeper.connect-string",
                                 "ha.zookeeper.embedded.ensemble",
@@ -155,7 +155,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                 .getCandidates()
                 .stream()
                 .filter(name -> name.startsWith("org.springframework.cloud."))
-                .anyMatch(name -> !BROUGHT.matcher(name).lookingAt());
+                .anyMatch(name -> !BUNDLED_CLOUD_PACKAGES.matcher(name).lookingAt());
     }
 
     /** When all the application's own properties are known, and before logging starts by them. */

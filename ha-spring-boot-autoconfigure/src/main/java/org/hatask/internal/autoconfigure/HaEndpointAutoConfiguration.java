@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;
 import java.util.function.Supplier;
-import org.hatask.internal.actuator.DurableDesk;
+import org.hatask.internal.actuator.DurableTaskOperations;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.actuator.HaOverviewExtension;
@@ -54,7 +54,7 @@ public class HaEndpointAutoConfiguration {
     @ConditionalOnAvailableEndpoint
     HaEndpoint haEndpoint(
             HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, TaskManager durable) {
-        return new HaEndpoint(reporter, operations, groups, new DurableDesk(durable));
+        return new HaEndpoint(reporter, operations, groups, new DurableTaskOperations(durable));
     }
 
     @Bean
@@ -168,11 +168,11 @@ public class HaEndpointAutoConfiguration {
     /** The same judgement as a metric. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterRegistry.class)
-    static class Measured {
+    static class StatusMetricsConfiguration {
 
         @Bean
-        RunnableMeters<HaReport.Work> haRunnableMeters(HaReporter reporter) {
-            return new RunnableMeters<>(HaReport.Work.values(), reporter::canRun);
+        RunnableMeters<HaReport.TaskCategory> haRunnableMeters(HaReporter reporter) {
+            return new RunnableMeters<>(HaReport.TaskCategory.values(), reporter::canRun);
         }
     }
 }

@@ -66,7 +66,7 @@ class HaEndpointGuardConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(DispatcherServlet.class)
-    static class Servlets {
+    static class MvcGuardConfiguration {
 
         /** Spring MVC matches its path exactly as that of the endpoint, and asks it when it is known who is logged in. */
         @Bean
@@ -86,7 +86,7 @@ class HaEndpointGuardConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnMissingBean(type = "org.springframework.web.servlet.DispatcherServlet")
-    static class Jersey {
+    static class JerseyGuardConfiguration {
 
         /** After Spring Security, and before Jersey if that runs as a filter. */
         private static final int ORDER = -1;
@@ -119,8 +119,8 @@ class HaEndpointGuardConfiguration {
         /** Returns whether the request may continue. Otherwise an error has been sent. */
         static boolean admits(EndpointGuard guard, HttpServletRequest request, HttpServletResponse response)
                 throws IOException {
-            return switch (guard.answer(seen(request))) {
-                case ITS_OWN -> true;
+            return switch (guard.decide(toGuardRequest(request))) {
+                case ALLOW -> true;
                 case NOT_FOUND -> {
                     response.sendError(HttpServletResponse.SC_NOT_FOUND);
                     yield false;
@@ -133,9 +133,9 @@ class HaEndpointGuardConfiguration {
         }
 
         /** Treats HTTP/1.0 as a proxy: by default, nginx uses that version and adds no header. */
-        private static EndpointGuard.Request seen(HttpServletRequest request) {
+        private static EndpointGuard.EndpointRequest toGuardRequest(HttpServletRequest request) {
             HttpServletRequest received = received(request);
-            return new EndpointGuard.Request(
+            return new EndpointGuard.EndpointRequest(
                     !READING.contains(request.getMethod()),
                     request.getUserPrincipal() != null,
                     received.getProtocol().equals("HTTP/1.0") ? null : received.getLocalAddr(),
@@ -154,7 +154,7 @@ class HaEndpointGuardConfiguration {
     /** In reactive ones. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    static class Reactive {
+    static class ReactiveGuardConfiguration {
 
         /** Without an order, so behind who logs in. */
         @Bean
@@ -177,16 +177,17 @@ class HaEndpointGuardConfiguration {
         /** An error, or empty. */
         private static Mono<Void> refusal(
                 EndpointGuard guard, ServerWebExchange exchange, boolean loggedIn, boolean behindProxy) {
-            return switch (guard.answer(seen(exchange.getRequest(), loggedIn, behindProxy))) {
-                case ITS_OWN -> Mono.empty();
+            return switch (guard.decide(toGuardRequest(exchange.getRequest(), loggedIn, behindProxy))) {
+                case ALLOW -> Mono.empty();
                 case NOT_FOUND -> Mono.error(new ResponseStatusException(HttpStatus.NOT_FOUND));
                 case FORBIDDEN -> Mono.error(new ResponseStatusException(HttpStatus.FORBIDDEN));
             };
         }
 
-        private static EndpointGuard.Request seen(ServerHttpRequest request, boolean loggedIn, boolean behindProxy) {
+        private static EndpointGuard.EndpointRequest toGuardRequest(
+                ServerHttpRequest request, boolean loggedIn, boolean behindProxy) {
             InetSocketAddress local = request.getLocalAddress();
-            return new EndpointGuard.Request(
+            return new EndpointGuard.EndpointRequest(
                     !READING.contains(request.getMethod().name()),
                     loggedIn,
                     behindProxy || local == null || local.isUnresolved()

@@ -61,9 +61,9 @@ class HaFailureConfiguration {
                 properties.dispatch().timeout(),
                 cluster::view,
                 node -> links.get().isReachable(node),
-                () -> words(
+                () -> selfReports(
                         cluster.view().self(), own.get().state(), links.get().links()),
-                new Changes(threads.events(), cluster, events),
+                new HealthEventPublisher(threads.events(), cluster, events),
                 System::nanoTime,
                 Clock.systemUTC());
     }
@@ -92,7 +92,8 @@ class HaFailureConfiguration {
     }
 
     /** The last word of every node, and that of this one. */
-    private static List<HealthReport> words(Node self, StuckTaskWatchdog.WatchdogStatus own, List<LinkInfo> links) {
+    private static List<HealthReport> selfReports(
+            Node self, StuckTaskWatchdog.WatchdogStatus own, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             if (link.report() != null) {
@@ -111,26 +112,27 @@ class HaFailureConfiguration {
     }
 
     /** Changes are told on the thread of all events, with the view of the moment. */
-    private record Changes(Executor later, ClusterState cluster, ClusterEvents events) implements HealthListener {
+    private record HealthEventPublisher(Executor eventExecutor, ClusterState cluster, ClusterEvents events)
+            implements HealthListener {
 
         @Override
         public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
-            tell(() -> events.healthChanged(cluster.view(), node, before, after));
+            publish(() -> events.healthChanged(cluster.view(), node, before, after));
         }
 
         @Override
         public void panicChanged(boolean panic, int sick, int living) {
-            tell(() -> events.panicChanged(panic, sick, living));
+            publish(() -> events.panicChanged(panic, sick, living));
         }
 
         @Override
         public void sickTaskDetected(SickTask task) {
-            tell(() -> events.sickTaskDetected(task));
+            publish(() -> events.sickTaskDetected(task));
         }
 
-        private void tell(Runnable news) {
+        private void publish(Runnable news) {
             try {
-                later.execute(news);
+                eventExecutor.execute(news);
             } catch (RejectedExecutionException e) {
                 // This node is closing, and nobody listens any more.
             }

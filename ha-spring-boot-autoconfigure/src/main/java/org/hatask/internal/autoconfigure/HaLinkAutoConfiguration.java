@@ -85,7 +85,7 @@ public class HaLinkAutoConfiguration {
         return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
     }
 
-    private static LinkSettings settings(HaProperties.Link link) {
+    private static LinkSettings settings(HaProperties.LinkProperties link) {
         LinkSettings defaults = LinkSettings.defaults();
         int maxMessage = Math.toIntExact(link.maxMessageSize().toBytes());
         return new LinkSettings(
@@ -106,7 +106,7 @@ public class HaLinkAutoConfiguration {
     /** Between nodes of one process: nobody else can come in. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(MemoryNetwork.class)
-    static class InMemory {
+    static class MemoryLinkConfiguration {
 
         @Bean(destroyMethod = "close")
         MemoryPort haMemoryPort(MemoryNetwork network) {
@@ -124,7 +124,7 @@ public class HaLinkAutoConfiguration {
     @ConditionalOnMissingBean(MemoryNetwork.class)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(ServerContainer.class)
-    static class Server {
+    static class ServletLinkConfiguration {
 
         /** Before every other filter: the link proves who speaks by itself, so nobody needs to let it through. */
         @Bean
@@ -137,8 +137,8 @@ public class HaLinkAutoConfiguration {
         }
 
         @Bean
-        LinkDoor haLinkDoor(WebApplicationContext context) {
-            return new LinkDoor.OfServlets(context);
+        LinkServerAdapter haLinkServerAdapter(WebApplicationContext context) {
+            return new LinkServerAdapter.ServletAdapter(context);
         }
 
         @Bean
@@ -152,7 +152,7 @@ public class HaLinkAutoConfiguration {
     @ConditionalOnMissingBean(MemoryNetwork.class)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     @ConditionalOnClass(name = "reactor.netty.http.server.HttpServer")
-    static class ReactiveServer {
+    static class ReactiveLinkConfiguration {
 
         @Bean
         ReactiveLinkServer haLinkServer(LinkTransport transport, ApplicationContext context) {
@@ -165,10 +165,10 @@ public class HaLinkAutoConfiguration {
         }
 
         @Bean
-        LinkDoor haLinkDoor(@Value("${spring.webflux.base-path:}") String base) {
+        LinkServerAdapter haLinkServerAdapter(@Value("${spring.webflux.base-path:}") String base) {
             // As WebFlux itself reads it, with a slash before it and none behind.
             String bare = StringUtils.trimTrailingCharacter(StringUtils.trimLeadingCharacter(base.strip(), '/'), '/');
-            return new LinkDoor.OfNetty(bare.isEmpty() ? "" : "/" + bare);
+            return new LinkServerAdapter.NettyAdapter(bare.isEmpty() ? "" : "/" + bare);
         }
     }
 }

@@ -61,21 +61,21 @@ public record HaProperties(
         @DefaultValue("cluster") Topology topology,
         @DefaultValue("warm") Standby standby,
         @DefaultValue NodeProperties node,
-        @DefaultValue Election election,
-        @DefaultValue Coordination coordination,
-        @DefaultValue Zookeeper zookeeper,
-        @DefaultValue Jdbc jdbc,
-        @DefaultValue Dispatch dispatch,
-        @DefaultValue FailureDetection failureDetection,
-        @DefaultValue Executor executor,
-        @DefaultValue Link link,
-        @DefaultValue Security security,
-        @DefaultValue Fence fence,
-        @DefaultValue TaskStore taskStore,
-        @DefaultValue Durable durable,
-        @DefaultValue Metrics metrics,
-        @DefaultValue Console console,
-        @DefaultValue Map<String, Group> groups,
+        @DefaultValue ElectionProperties election,
+        @DefaultValue CoordinationProperties coordination,
+        @DefaultValue ZooKeeperProperties zookeeper,
+        @DefaultValue JdbcProperties jdbc,
+        @DefaultValue DispatchProperties dispatch,
+        @DefaultValue FailureDetectionProperties failureDetection,
+        @DefaultValue ExecutorProperties executor,
+        @DefaultValue LinkProperties link,
+        @DefaultValue SecurityProperties security,
+        @DefaultValue FenceProperties fence,
+        @DefaultValue TaskStoreProperties taskStore,
+        @DefaultValue DurableProperties durable,
+        @DefaultValue MetricsProperties metrics,
+        @DefaultValue ConsoleProperties console,
+        @DefaultValue Map<String, GroupProperties> groups,
         @DefaultValue Map<String, TaskOverride> tasks) {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}");
@@ -95,7 +95,7 @@ public record HaProperties(
         // A node with ha.enabled=false stores nothing.
         if (enabled && taskStore.encrypt()) {
             require(
-                    taskStore.type() != TaskStore.Type.MEMORY,
+                    taskStore.type() != TaskStoreProperties.Type.MEMORY,
                     "ha.task-store.encrypt",
                     true,
                     "left out with ha.task-store.type=memory, which writes nothing to a database");
@@ -133,7 +133,7 @@ public record HaProperties(
         return said != null
                 ? said
                 : !enabled
-                        || coordination.type() == Coordination.Type.ZOOKEEPER
+                        || coordination.type() == CoordinationProperties.Type.ZOOKEEPER
                                 && !zookeeper.isExternal()
                                 && zookeeper.embedded().ensemble().isEmpty();
     }
@@ -249,12 +249,12 @@ public record HaProperties(
      * @param crashTakeover whether a node whose process is gone, so that connections to it are refused, loses its mastership and its
      *     durable tasks at once instead of at the end of its session
      */
-    public record Election(
+    public record ElectionProperties(
             @Nullable Strategy strategy,
             @Name("wait") @DefaultValue("30s") Duration waitTime,
             @DefaultValue("true") boolean crashTakeover) {
 
-        public Election {
+        public ElectionProperties {
             require(!waitTime.isNegative(), "ha.election.wait", waitTime, "zero or more");
         }
     }
@@ -263,7 +263,7 @@ public record HaProperties(
      * @param partitions into how many parts its keys are divided, each with a master of its own; for tasks with a parameter
      *     marked as MasterKey. The same on every node
      */
-    public record Group(@DefaultValue("1") int partitions) {}
+    public record GroupProperties(@DefaultValue("1") int partitions) {}
 
     /**
      * @param type what it is
@@ -272,7 +272,7 @@ public record HaProperties(
      *     sessions begins with it
      * @param sessionTimeout after which a silent node is given up, for jdbc
      */
-    public record Coordination(
+    public record CoordinationProperties(
             @DefaultValue("zookeeper") Type type,
             @Nullable String dataSource,
             @DefaultValue("ha_coordination") String table,
@@ -286,7 +286,7 @@ public record HaProperties(
             JDBC
         }
 
-        public Coordination {
+        public CoordinationProperties {
             require(TableName.isPlain(table), "ha.coordination.table", table, TableName.EXPECTED);
             require(
                     sessionTimeout.compareTo(JdbcCoordinationSettings.MIN_SESSION) >= 0 && sessionTimeout.toHours() < 1,
@@ -299,7 +299,7 @@ public record HaProperties(
     /**
      * @param initializeSchema in which databases the tables that are missing are made at the start
      */
-    public record Jdbc(@DefaultValue("embedded") InitializeSchema initializeSchema) {
+    public record JdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {
 
         boolean createsTables() {
             return initializeSchema == InitializeSchema.ALWAYS;
@@ -323,18 +323,18 @@ public record HaProperties(
      * @param auth digest credentials user:password; with them only this application can read and write its nodes
      * @param embedded servers inside this application
      */
-    public record Zookeeper(
+    public record ZooKeeperProperties(
             @Nullable String connectString,
             @DefaultValue("6s") Duration sessionTimeout,
             @DefaultValue("2s") Duration tickTime,
             @DefaultValue("5s") Duration connectionTimeout,
             @Nullable String auth,
-            @DefaultValue Embedded embedded) {
+            @DefaultValue EmbeddedProperties embedded) {
 
         private static final String SERVER = "(?:\\[[0-9a-fA-F:.]+]|[^\\s,/:\\[\\]]+)(?::\\d{1,5})?";
         private static final Pattern SERVERS = Pattern.compile(SERVER + "(?:\\s*,\\s*" + SERVER + ")*(?:/\\S*)?");
 
-        public Zookeeper {
+        public ZooKeeperProperties {
             require(
                     isBlank(connectString)
                             || SERVERS.matcher(String.valueOf(connectString).strip())
@@ -381,13 +381,13 @@ public record HaProperties(
      * @param dataDir where the embedded server keeps its data, over restarts too
      * @param port port of the embedded development server on the loopback address
      */
-    public record Embedded(
+    public record EmbeddedProperties(
             @DefaultValue List<String> ensemble,
             @DefaultValue("false") boolean remoteClients,
             @Nullable Path dataDir,
             @DefaultValue("21810") int port) {
 
-        public Embedded {
+        public EmbeddedProperties {
             ensemble = List.copyOf(ensemble);
             if (!ensemble.isEmpty() && ZooKeeperConfigurations.isModulePresent()) {
                 EnsembleSettings.parse(ensemble, remoteClients);
@@ -406,7 +406,7 @@ public record HaProperties(
      * @param warnOfChangedArguments whether to tell in the log, once for each, which arguments a method changes: its caller never sees
      *     that. Takes time in every call that is executed on its own node; without it, it is on with the development server only
      */
-    public record Dispatch(
+    public record DispatchProperties(
             @DefaultValue("10m") Duration timeout,
             @DefaultValue("round-robin") Balance balance,
             @DefaultValue("true") boolean preferZone,
@@ -416,7 +416,7 @@ public record HaProperties(
 
         private static final Pattern PERCENT = Pattern.compile("(\\d{1,3}(?:\\.\\d+)?)\\s*%?");
 
-        public Dispatch {
+        public DispatchProperties {
             require(isPositive(timeout), "ha.dispatch.timeout", timeout, "more than zero");
             require(
                     balance != Balance.DEFAULT,
@@ -456,7 +456,7 @@ public record HaProperties(
      * @param quarantine how long a sick node gets no work before it is probed; doubles with every failed return, up to 5m
      * @param maxEjected share of the living nodes that may be left out at the same time, in percent
      */
-    public record FailureDetection(
+    public record FailureDetectionProperties(
             @DefaultValue("1s") Duration slowAfter,
             @DefaultValue("80") int badRate,
             @DefaultValue("60s") Duration window,
@@ -467,7 +467,7 @@ public record HaProperties(
         private static final Duration LONGEST_QUARANTINE = Duration.ofMinutes(5);
         private static final Pattern PERCENT = Pattern.compile("(\\d{1,3})\\s*%?");
 
-        public FailureDetection {
+        public FailureDetectionProperties {
             require(isPositive(slowAfter), "ha.failure-detection.slow-after", slowAfter, "more than zero");
             require(badRate >= 1 && badRate <= 100, "ha.failure-detection.bad-rate", badRate, "between 1 and 100");
             require(
@@ -505,10 +505,10 @@ public record HaProperties(
      *     eight per processor, at least 16
      * @param queueCapacity how many more of it may wait; beyond that they are refused and go to other nodes
      */
-    public record Executor(
+    public record ExecutorProperties(
             @Nullable Integer threads, @DefaultValue("1000") int queueCapacity) {
 
-        public Executor {
+        public ExecutorProperties {
             require(threads == null || threads >= 1, "ha.executor.threads", threads, "at least 1");
             require(queueCapacity >= 0, "ha.executor.queue-capacity", queueCapacity, "zero or more");
         }
@@ -523,9 +523,9 @@ public record HaProperties(
     /**
      * @param durableRefresh how long the figures of the task store are good before a scrape asks it again
      */
-    public record Metrics(@DefaultValue("10s") Duration durableRefresh) {
+    public record MetricsProperties(@DefaultValue("10s") Duration durableRefresh) {
 
-        public Metrics {
+        public MetricsProperties {
             require(
                     durableRefresh.toMillis() >= 1000 && durableRefresh.toHours() < 24,
                     "ha.metrics.durable-refresh",
@@ -537,7 +537,7 @@ public record HaProperties(
     /**
      * @param enabled whether there is a page at /ha that shows what /actuator/ha knows, on the port of the actuator
      */
-    public record Console(@DefaultValue("false") boolean enabled) {}
+    public record ConsoleProperties(@DefaultValue("false") boolean enabled) {}
 
     /**
      * @param lease how long a node that the task store does not hear of keeps the durable tasks it has. A node that leaves the
@@ -548,13 +548,13 @@ public record HaProperties(
      * @param pollInterval how often a node looks for durable tasks that are due
      * @param retention how long durable tasks are kept once they are over
      */
-    public record Durable(
+    public record DurableProperties(
             @DefaultValue("15s") Duration lease,
             @Nullable Integer concurrency,
             @DefaultValue("500ms") Duration pollInterval,
             @DefaultValue("7d") Duration retention) {
 
-        public Durable {
+        public DurableProperties {
             require(
                     lease.toMillis() >= 1000 && lease.toHours() < 24,
                     "ha.durable.lease",
@@ -590,14 +590,14 @@ public record HaProperties(
      *     busy. Default is a sixteenth of the heap, and at least one message
      * @param ssl how links are opened to nodes with TLS
      */
-    public record Link(
+    public record LinkProperties(
             @DefaultValue("1s") Duration heartbeatInterval,
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("16MB") DataSize maxMessageSize,
             @Nullable DataSize maxWaiting,
             @DefaultValue LinkSsl ssl) {
 
-        public Link {
+        public LinkProperties {
             require(isPositive(heartbeatInterval), "ha.link.heartbeat-interval", heartbeatInterval, "more than zero");
             require(isPositive(connectTimeout), "ha.link.connect-timeout", connectTimeout, "more than zero");
             require(
@@ -625,13 +625,13 @@ public record HaProperties(
      * @param acceptedKeys further keys with which other nodes may prove themselves: the next one, before it becomes the key,
      *     and the last one, until no node uses it any more
      */
-    public record Security(
+    public record SecurityProperties(
             @Nullable String key, @DefaultValue List<String> acceptedKeys) {
 
         /** More would be no rotation, and each costs a little with every link. */
         private static final int MAX_ACCEPTED = 4;
 
-        public Security {
+        public SecurityProperties {
             if (key != null) {
                 requireSecret("ha.security.key", key);
             }
@@ -673,9 +673,9 @@ public record HaProperties(
     /**
      * @param table where the fence keeps the highest epoch that wrote; with its schema before a dot where it needs one
      */
-    public record Fence(@DefaultValue("ha_fence") String table) {
+    public record FenceProperties(@DefaultValue("ha_fence") String table) {
 
-        public Fence {
+        public FenceProperties {
             require(TableName.isPlain(table), "ha.fence.table", table, TableName.EXPECTED);
         }
     }
@@ -693,7 +693,7 @@ public record HaProperties(
      * @param acceptUnencrypted whether a node that encrypts also runs and encrypts unencrypted tasks. Set it only while
      *     encryption is turned on or off, because anyone who can write to the tables can submit such a task
      */
-    public record TaskStore(
+    public record TaskStoreProperties(
             @DefaultValue("zookeeper") Type type,
             @Nullable String dataSource,
             @DefaultValue("ha_task") String table,
@@ -712,7 +712,7 @@ public record HaProperties(
             JDBC
         }
 
-        public TaskStore {
+        public TaskStoreProperties {
             require(TableName.isPlain(table), "ha.task-store.table", table, TableName.EXPECTED);
             require(
                     maxPayload.toBytes() >= 1024 && maxPayload.toBytes() <= 256L * 1024 * 1024,

@@ -49,7 +49,7 @@ public class HaStandbyAutoConfiguration {
     /** A request that needs a bean of the primary is for another node: service unavailable, unless the application says else. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HandlerExceptionResolver.class)
-    static class Web {
+    static class ServletStandbyConfiguration {
 
         @Bean
         HandlerExceptionResolver haStandbyExceptionResolver() {
@@ -70,7 +70,7 @@ public class HaStandbyAutoConfiguration {
     /** The same in reactive applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    static class ReactiveWeb {
+    static class ReactiveStandbyConfiguration {
 
         /** Before the handler that answers whatever is left with an error page. */
         @Bean
@@ -89,7 +89,7 @@ public class HaStandbyAutoConfiguration {
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             ConditionMessage.Builder message = ConditionMessage.forCondition("cold standby");
             try {
-                return isWanted(context.getEnvironment())
+                return isConfigured(context.getEnvironment())
                         ? ConditionOutcome.match(message.because("the backup's beans are not started"))
                         : ConditionOutcome.noMatch(message.because("nobody stands by cold"));
             } catch (BindException e) {
@@ -100,7 +100,7 @@ public class HaStandbyAutoConfiguration {
         /**
          * @throws BindException when a property that decides is invalid
          */
-        static boolean isWanted(Environment environment) {
+        static boolean isConfigured(Environment environment) {
             Binder binder = Binder.get(environment);
             return binder.bind("ha.topology", HaProperties.Topology.class).orElse(HaProperties.Topology.CLUSTER)
                             == HaProperties.Topology.PRIMARY_BACKUP

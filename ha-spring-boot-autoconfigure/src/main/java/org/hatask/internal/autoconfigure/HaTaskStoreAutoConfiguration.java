@@ -42,7 +42,7 @@ public class HaTaskStoreAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "memory")
-    static class InMemory {
+    static class MemoryTaskStoreConfiguration {
 
         @Bean
         TaskStore haTaskStore(HaProperties properties) {
@@ -60,18 +60,19 @@ public class HaTaskStoreAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "jdbc")
     @ConditionalOnClass(name = SPRING_JDBC)
-    static class InDatabase {
+    static class JdbcTaskStoreConfiguration {
 
         @Bean
         @DependsOnDatabaseInitialization
         TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
-            return make(properties, environment, beans);
+            return create(properties, environment, beans);
         }
 
-        static TaskStore make(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
-            HaProperties.TaskStore settings = properties.taskStore();
+        static TaskStore create(
+                HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            HaProperties.TaskStoreProperties settings = properties.taskStore();
             ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
-            source.isUsedBy("haTaskStore");
+            source.registerDependent("haTaskStore");
             return new JdbcTaskStore(
                     source.dataSource(),
                     new JdbcStoreSettings(
@@ -85,9 +86,9 @@ public class HaTaskStoreAutoConfiguration {
         }
     }
 
-    static final class NotChosen extends NoneNestedConditions {
+    static final class OnNoTaskStoreType extends NoneNestedConditions {
 
-        NotChosen() {
+        OnNoTaskStoreType() {
             super(ConfigurationPhase.REGISTER_BEAN);
         }
 
@@ -97,16 +98,16 @@ public class HaTaskStoreAutoConfiguration {
 
     /** Where nothing is said of it, in the database that the nodes coordinate by. */
     @Configuration(proxyBeanMethods = false)
-    @Conditional(NotChosen.class)
+    @Conditional(OnNoTaskStoreType.class)
     @ConditionalOnBean(JdbcCoordinationStore.class)
-    static class BesideCoordination {
+    static class DefaultJdbcTaskStoreConfiguration {
 
         /** Made when it is first needed: never, where there is no durable task. */
         @Bean
         @Lazy
         @DependsOnDatabaseInitialization
         TaskStore haTaskStore(HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
-            return InDatabase.make(properties, environment, beans);
+            return JdbcTaskStoreConfiguration.create(properties, environment, beans);
         }
     }
 

@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
 final class HaVersions implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
     /** What goes together. The releases of Spring Cloud are those that its own page names for each Spring Boot. */
-    private enum Fit {
+    private enum SupportedVersion {
         BOOT_3_5(
                 "3.5",
                 "ha-spring-boot-starter",
@@ -46,14 +46,14 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
 
         private final String boot;
         private final String starter;
-        private final String brings;
+        private final String adapterClass;
         private final String cloudCommons;
         private final String cloud;
 
-        Fit(String boot, String starter, String brings, String cloudCommons, String cloud) {
+        SupportedVersion(String boot, String starter, String brings, String cloudCommons, String cloud) {
             this.boot = boot;
             this.starter = starter;
-            this.brings = brings;
+            this.adapterClass = brings;
             this.cloudCommons = cloudCommons;
             this.cloud = cloud;
         }
@@ -87,29 +87,29 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     /**
      * @param isPresent whether a class is on the class path
      * @param cloudCommons version of Spring Cloud Commons; null when it is unknown or not to be checked
-     * @throws MisfitException when something does not fit
+     * @throws IncompatibleVersionException when something does not fit
      */
     static void check(String boot, Predicate<String> isPresent, @Nullable String cloudCommons) {
-        Fit fit = Arrays.stream(Fit.values())
+        SupportedVersion fit = Arrays.stream(SupportedVersion.values())
                 .filter(known -> boot.startsWith(known.boot + "."))
                 .findFirst()
                 .orElse(null);
         if (fit == null) {
-            throw new MisfitException(
+            throw new IncompatibleVersionException(
                     "HA Task does not know Spring Boot " + boot + ".",
                     "Use one of these: "
-                            + Arrays.stream(Fit.values())
+                            + Arrays.stream(SupportedVersion.values())
                                     .map(known -> known.boot + " (with " + known.starter + ")")
                                     .collect(Collectors.joining(", "))
                             + ".");
         }
-        if (!isPresent.test(fit.brings)) {
-            throw new MisfitException(
+        if (!isPresent.test(fit.adapterClass)) {
+            throw new IncompatibleVersionException(
                     "This starter of HA Task is for another Spring Boot than " + boot + ".",
                     "Replace it by org.hatask:" + fit.starter + ".");
         }
         if (cloudCommons != null && !cloudCommons.startsWith(fit.cloudCommons + ".")) {
-            throw new MisfitException(
+            throw new IncompatibleVersionException(
                     "Spring Cloud Commons " + cloudCommons + " does not fit Spring Boot " + boot + ".",
                     "Import org.springframework.cloud:spring-cloud-dependencies:" + fit.cloud
                             + " in your dependency management, or a later release for Spring Boot " + fit.boot + ".");
@@ -117,9 +117,9 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     }
 
     /** Versions that do not fit together. */
-    static final class MisfitException extends HaException {
+    static final class IncompatibleVersionException extends HaException {
 
-        MisfitException(String problem, String cure) {
+        IncompatibleVersionException(String problem, String cure) {
             super(problem, cure, null);
         }
     }

@@ -23,20 +23,20 @@ final class LinkTls implements Supplier<ClientTls> {
     static LinkTls of(@Nullable String bundle, @Nullable SslBundles bundles, Environment environment) {
         LinkTls tls = new LinkTls();
         if (bundle != null && !bundle.isBlank()) {
-            tls.follow(bundle, bundles, true);
+            tls.useBundle(bundle, bundles, true);
             return tls;
         }
         ServerTls server = ServerTls.of(environment);
         String shared = server == null ? null : server.bundleName();
         if (shared != null) {
-            tls.follow(shared, bundles, false);
+            tls.useBundle(shared, bundles, false);
         } else if (server != null) {
             tls.current = client(server.bundle(bundles), false);
         }
         return tls;
     }
 
-    private void follow(String name, @Nullable SslBundles bundles, boolean required) {
+    private void useBundle(String name, @Nullable SslBundles bundles, boolean required) {
         if (bundles == null) {
             throw new IllegalStateException(
                     "SSL bundle '" + name + "' is to be used, but there are no SSL bundles: do not"

@@ -18,13 +18,13 @@ final class LoneNodeStart implements SmartLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(LoneNodeStart.class);
 
-    private static final Duration AT_MOST = Duration.ofSeconds(10);
-    private static final Duration PAUSE = Duration.ofMillis(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
     private final ClusterState cluster;
     private final MasterRole role;
     private final Loop loop;
-    private final CompletableFuture<Void> leads = new CompletableFuture<>();
+    private final CompletableFuture<Void> promoted = new CompletableFuture<>();
     private volatile boolean running;
 
     LoneNodeStart(ClusterState cluster, MasterRole role, Loop loop) {
@@ -37,16 +37,17 @@ final class LoneNodeStart implements SmartLifecycle {
     public void start() {
         log.info("ha.enabled=false, as in any @SpringBootTest that does not set it: this node is a cluster of its own."
                 + " It leads and runs all schedules, whatever other instances of the application do");
-        loop.execute(this::look);
-        leads.completeOnTimeout(null, AT_MOST.toMillis(), TimeUnit.MILLISECONDS).join();
+        loop.execute(this::checkPromoted);
+        promoted.completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
         running = true;
     }
 
-    private void look() {
+    private void checkPromoted() {
         if (role.isActive() && cluster.view().masterNode().isPresent()) {
-            leads.complete(null);
-        } else if (!leads.isDone()) {
-            loop.schedule(PAUSE, this::look);
+            promoted.complete(null);
+        } else if (!promoted.isDone()) {
+            loop.schedule(POLL_INTERVAL, this::checkPromoted);
         }
     }
 

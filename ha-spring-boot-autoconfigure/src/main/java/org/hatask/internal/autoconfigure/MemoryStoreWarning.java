@@ -14,7 +14,7 @@ final class MemoryStoreWarning implements ClusterListener {
     private static final Logger log = LoggerFactory.getLogger(MemoryStoreWarning.class);
 
     private final Supplier<TaskRegistry> registry;
-    private boolean told;
+    private boolean warned;
 
     /** @param registry the tasks of this node, known when it joins */
     MemoryStoreWarning(Supplier<TaskRegistry> registry) {
@@ -23,11 +23,11 @@ final class MemoryStoreWarning implements ClusterListener {
 
     @Override
     public void viewChanged(ClusterView before, ClusterView after) {
-        if (!told
+        if (!warned
                 && after.isJoined()
                 && after.members().size() > 1
                 && registry.get().all().stream().anyMatch(TaskDefinition::isStored)) {
-            told = true;
+            warned = true;
             log.warn(
                     "ha.task-store.type is memory, and the cluster has {} members: each keeps durable tasks of its own, which no"
                             + " other sees or takes over, and which end with it. Set ha.task-store.type to zookeeper or jdbc",

@@ -16,15 +16,15 @@ final class MissingSecretException extends HaException {
     }
 
     /** @param lacksKey whether there is no key */
-    static MissingSecretException of(MeetingPlace place, boolean lacksKey) {
+    static MissingSecretException of(CoordinationEndpoint place, boolean lacksKey) {
         return new MissingSecretException(
                 "The nodes of this cluster may be on several machines, since they find each other at " + place.address()
                         + ", and nothing keeps strangers out there.",
-                (lacksKey ? KEY : "") + (place.isOpen() ? ZOOKEEPER : ""),
+                (lacksKey ? KEY : "") + (place.isUnauthenticated() ? ZOOKEEPER : ""),
                 null);
     }
 
-    static MissingSecretException unkept(Path directory, Exception cause) {
+    static MissingSecretException forKeyFile(Path directory, Exception cause) {
         return new MissingSecretException(
                 "The key by which the nodes of this machine know each other cannot be kept in " + directory + ": "
                         + cause.getMessage() + ".",

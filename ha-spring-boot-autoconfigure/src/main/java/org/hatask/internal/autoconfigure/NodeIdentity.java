@@ -26,7 +26,7 @@ import org.springframework.util.StringUtils;
 final class NodeIdentity {
 
     private static final Logger log = LoggerFactory.getLogger(NodeIdentity.class);
-    private static final int LONGEST_VERSION = 64;
+    private static final int MAX_VERSION_LENGTH = 64;
 
     private final HaProperties.NodeProperties properties;
     private final ApplicationContext context;
@@ -102,12 +102,13 @@ final class NodeIdentity {
     /** This node as others see it. Where nobody can reach it, it only calls. */
     Node complete() {
         EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
-        EmbeddedServer.Listening server = embedded == null ? null : embedded.listening();
+        EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
         if (context.getBeanProvider(MemoryPort.class).getIfAvailable() != null) {
             return node(inMemory(server), properties.masterEligible(), properties.acceptsTasks());
         }
-        LinkDoor door = context.getBeanProvider(LinkDoor.class).getIfAvailable();
-        String closed = whyClosed(server, door);
+        LinkServerAdapter door =
+                context.getBeanProvider(LinkServerAdapter.class).getIfAvailable();
+        String closed = unreachableReason(server, door);
         if (closed != null || server == null || door == null) {
             String sentence = "Node {} only calls tasks on other nodes, executes none and is never master, since {}";
             if (properties.acceptsTasks()) {
@@ -120,24 +121,25 @@ final class NodeIdentity {
         return node(uri(server, door.path()), properties.masterEligible(), properties.acceptsTasks());
     }
 
-    private URI uri(EmbeddedServer.Listening server, String path) {
+    private URI uri(EmbeddedServer.RunningServer server, String path) {
         String scheme = ServerTls.of(context.getEnvironment()) != null ? "https" : "http";
         return URI.create(scheme + "://" + bracketed(host) + ":" + server.port() + path);
     }
 
     /** Other nodes of this process need no server to reach it; but each has an address of its own. */
-    private URI inMemory(EmbeddedServer.@Nullable Listening server) {
+    private URI inMemory(EmbeddedServer.@Nullable RunningServer server) {
         return server != null && server.port() > 0
                 ? uri(server, "")
                 : URI.create("http://" + bracketed(host) + "/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
     }
 
-    private static @Nullable String whyClosed(EmbeddedServer.@Nullable Listening server, @Nullable LinkDoor door) {
+    private static @Nullable String unreachableReason(
+            EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter door) {
         if (server == null || server.port() < 0) {
             return "it has no web server that listens: add spring-boot-starter-web or spring-boot-starter-webflux";
         }
         return door != null
-                ? door.whyClosed(server)
+                ? door.unsupportedReason(server)
                 : "its web server " + server.name()
                         + " accepts no links: use a servlet container with WebSocket support, or WebFlux on Netty"
                         + " (spring-boot-starter-reactor-netty)";
@@ -170,6 +172,6 @@ final class NodeIdentity {
     /** Spring Boot takes it from the jar's manifest, unless it is set. */
     private @Nullable String version() {
         String version = context.getEnvironment().getProperty("spring.application.version");
-        return StringUtils.hasText(version) ? OneLine.of(version, LONGEST_VERSION) : null;
+        return StringUtils.hasText(version) ? OneLine.of(version, MAX_VERSION_LENGTH) : null;
     }
 }

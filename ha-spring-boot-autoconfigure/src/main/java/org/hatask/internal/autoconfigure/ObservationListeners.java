@@ -27,7 +27,7 @@ final class ObservationListeners {
     static ObservationRegistry registry(ConfigurableListableBeanFactory beans) {
         ClassLoader loader = beans.getBeanClassLoader();
         boolean mayBeMetersOnly = ClassUtils.isPresent(METERS, loader) && !hasCustomizers(beans, loader);
-        return mayBeMetersOnly && OnlyMeters.listen(beans)
+        return mayBeMetersOnly && MeterHandlers.areTheOnlyHandlers(beans)
                 ? ObservationRegistry.NOOP
                 : beans.getBean(ObservationRegistry.class);
     }
@@ -40,9 +40,9 @@ final class ObservationListeners {
     }
 
     /** Loaded only where there is what it knows. */
-    private static final class OnlyMeters {
+    private static final class MeterHandlers {
 
-        static boolean listen(ListableBeanFactory beans) {
+        static boolean areTheOnlyHandlers(ListableBeanFactory beans) {
             return beans.getBeanProvider(MeterObservationHandler.class).stream()
                             .findAny()
                             .isPresent()

@@ -20,7 +20,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
 
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
-    private final BooleanSupplier roleTakesTraffic;
+    private final BooleanSupplier roleAcceptsTraffic;
     private boolean joined;
     private boolean started;
     private boolean stopping;
@@ -32,7 +32,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     RoleReadiness(ConfigurableApplicationContext context, ClusterState cluster, BooleanSupplier roleTakesTraffic) {
         this.context = context;
         this.cluster = cluster;
-        this.roleTakesTraffic = roleTakesTraffic;
+        this.roleAcceptsTraffic = roleTakesTraffic;
     }
 
     /** Listens behind all listeners that are beans: who keeps the state must have heard of it before it is taken back. */
@@ -51,23 +51,23 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private synchronized void applicationStarted() {
         started = true;
         ready = true;
-        changed();
+        update();
     }
 
     @Override
     public void viewChanged(ClusterView before, ClusterView after) {
-        changed();
+        update();
     }
 
     /** Something has changed, or may have. A node that stops has its readiness from Spring Boot. */
-    synchronized void changed() {
+    synchronized void update() {
         ClusterView view = cluster.view();
         joined |= view.isJoined();
         stopping |= view.self().state() == NodeState.DRAINING;
         boolean now = joined
                 && !cluster.isRejected()
                 && view.self().state() != NodeState.DRAINED
-                && roleTakesTraffic.getAsBoolean();
+                && roleAcceptsTraffic.getAsBoolean();
         if (started && !stopping && now != ready) {
             ready = now;
             AvailabilityChangeEvent.publish(

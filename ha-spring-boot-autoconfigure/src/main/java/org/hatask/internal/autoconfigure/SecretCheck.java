@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 final class SecretCheck {
 
-    private static final int LEAST_BYTES = 32;
+    private static final int MIN_BYTES = 32;
 
     private static final Pattern HEXADECIMAL = Pattern.compile("[0-9a-fA-F\\s]+");
 
@@ -32,7 +32,7 @@ final class SecretCheck {
         String plain = new String(bytes, StandardCharsets.ISO_8859_1).strip();
         String digits = isHexadecimal(text) ? text : isHexadecimal(plain) ? plain : null;
         int length = digits == null ? bytes.length : digits.length() / 2;
-        if (length < LEAST_BYTES) {
+        if (length < MIN_BYTES) {
             return Optional.of("has " + length + " bytes, which is too short");
         }
         if (isPattern(text) || isPattern(plain)) {

@@ -87,7 +87,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
                 tasks.forEach(task -> add(byName, task));
             }
         }
-        TaskSettings.check(environment, byName.keySet());
+        TaskPropertyCheck.check(environment, byName.keySet());
         for (String name : configuredNames) {
             if (!byName.containsKey(name)) {
                 log.warn(

@@ -44,8 +44,8 @@ final class ZooKeeperConfigurations {
     static class ForCoordination {
 
         @Bean
-        MeetingPlace haMeetingPlace(HaProperties properties) {
-            return CoordinationServer.place(properties);
+        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties) {
+            return CoordinationServer.endpoint(properties);
         }
 
         /** Depends on the cluster key, so that no server starts if the key is missing. */
@@ -54,9 +54,9 @@ final class ZooKeeperConfigurations {
                 HaProperties properties,
                 ClusterName cluster,
                 NodeIdentity identity,
-                MeetingPlace place,
+                CoordinationEndpoint place,
                 ClusterKeys keys) {
-            HaProperties.Zookeeper zookeeper = properties.zookeeper();
+            HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
             String external = zookeeper.connectString();
             if (StringUtils.hasText(external)) {
                 return CoordinationServer.external(zookeeper, external);
@@ -73,8 +73,8 @@ final class ZooKeeperConfigurations {
 
         @Bean
         ZooKeeperStore haCoordinationStore(
-                HaProperties properties, ClusterName cluster, CoordinationServer server, MeetingPlace place) {
-            if (place.isOpen() && server.login() == null) {
+                HaProperties properties, ClusterName cluster, CoordinationServer server, CoordinationEndpoint place) {
+            if (place.isUnauthenticated() && server.login() == null) {
                 log.info(
                         "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
                                 + " master, and delete durable tasks",

@@ -20,20 +20,20 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
 
     static final ClusterStatistics NONE = new ClusterStatistics(Map.of());
 
-    HaReport.Totals totals() {
+    HaReport.CallTotals totals() {
         return totals(nodes.values());
     }
 
     /** Null for a node that has not answered. */
-    HaReport.@Nullable Totals totalsOf(String node) {
+    HaReport.@Nullable CallTotals totalsOf(String node) {
         NodeStatistics known = nodes.get(node);
         return known == null ? null : totals(List.of(known));
     }
 
-    private static HaReport.Totals totals(Collection<NodeStatistics> some) {
+    private static HaReport.CallTotals totals(Collection<NodeStatistics> some) {
         TaskOnNode sum = sum(
                 some.stream().flatMap(node -> node.tasks().values().stream()).toList());
-        return new HaReport.Totals(
+        return new HaReport.CallTotals(
                 sum.calls(),
                 sum.perSecond(),
                 sum.failures(),
@@ -55,10 +55,10 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
     }
 
     /** What has waited longest comes first. */
-    List<HaReport.Blocked> blocked() {
+    List<HaReport.BlockedCallsInfo> blocked() {
         return nodes.values().stream()
                 .flatMap(node -> node.blocked().stream())
-                .sorted(Comparator.comparingLong(HaReport.Blocked::longestMillis)
+                .sorted(Comparator.comparingLong(HaReport.BlockedCallsInfo::longestMillis)
                         .reversed())
                 .toList();
     }

@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 public final class EndpointGuard {
 
     /** How a proxy tells that it is one. */
-    private static final Set<String> PASSED_ON =
+    private static final Set<String> PROXY_HEADERS =
             Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "via");
 
     private static final Pattern ADDRESS = Pattern.compile("\\[[0-9a-f:.]+]|\\d+(\\.\\d+){3}");
 
     /** A proxy on this machine may pass on the name that a stranger has called, and that may be any other address. */
-    private static final Pattern THIS_MACHINE = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
+    private static final Pattern LOOPBACK_HOST = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
 
-    private final boolean onlyThisMachine;
+    private final boolean loopbackOnly;
     private final Set<String> names;
 
     /**
@@ -34,46 +34,46 @@ public final class EndpointGuard {
      * @param names by which this node is addressed, besides {@code localhost} and any IP address
      */
     public EndpointGuard(boolean onlyThisMachine, Stream<String> names) {
-        this.onlyThisMachine = onlyThisMachine;
+        this.loopbackOnly = onlyThisMachine;
         this.names = Stream.concat(Stream.of("localhost"), names)
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     /** What a request is answered with. */
-    public enum Answer {
+    public enum AccessDecision {
         /** As the endpoint wants. */
-        ITS_OWN,
+        ALLOW,
         /** As if there were no endpoint. */
         NOT_FOUND,
         FORBIDDEN
     }
 
     /**
-     * @param order whether it wants to change something
+     * @param write whether it wants to change something
      * @param loggedIn whether the application knows who asks
      * @param receivedAt address of this machine at which the connection came in, or null where it is not known, or not known whether a
      *     proxy made it. Unlike the other side's address, no header of a proxy changes it
      * @param host the header of this name, with or without a port
      * @param headers names of all headers
      */
-    public record Request(
-            boolean order,
+    public record EndpointRequest(
+            boolean write,
             boolean loggedIn,
             @Nullable String receivedAt,
             @Nullable String host,
             Stream<String> headers) {}
 
-    public Answer answer(Request request) {
+    public AccessDecision decide(EndpointRequest request) {
         String host = name(request.host());
-        if (onlyThisMachine
-                && !(THIS_MACHINE.matcher(host).matches()
+        if (loopbackOnly
+                && !(LOOPBACK_HOST.matcher(host).matches()
                         && isLoopback(request.receivedAt())
                         && isDirect(request.headers()))) {
-            return Answer.NOT_FOUND;
+            return AccessDecision.NOT_FOUND;
         }
         boolean known = names.contains(host) || ADDRESS.matcher(host).matches();
-        return known || request.loggedIn() || !request.order() ? Answer.ITS_OWN : Answer.FORBIDDEN;
+        return known || request.loggedIn() || !request.write() ? AccessDecision.ALLOW : AccessDecision.FORBIDDEN;
     }
 
     private static String name(@Nullable String host) {
@@ -89,6 +89,6 @@ public final class EndpointGuard {
     }
 
     private static boolean isDirect(Stream<String> headers) {
-        return headers.noneMatch(name -> PASSED_ON.contains(name.toLowerCase(Locale.ROOT)));
+        return headers.noneMatch(name -> PROXY_HEADERS.contains(name.toLowerCase(Locale.ROOT)));
     }
 }

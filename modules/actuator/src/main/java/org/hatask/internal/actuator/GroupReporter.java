@@ -21,37 +21,37 @@ import org.jspecify.annotations.Nullable;
 final class GroupReporter {
 
     /** Of groups, the most that a sentence names. */
-    private static final int MOST_NAMED = 5;
+    private static final int MAX_LISTED_GROUPS = 5;
 
     private final ClusterView view;
-    private final Map<String, Instant> gone;
-    private final Map<String, String> present;
+    private final Map<String, Instant> departureTimes;
+    private final Map<String, String> memberIds;
 
     /** @param departed nodes whose departure this node has seen */
-    GroupReporter(ClusterView view, List<HaReport.Departed> departed) {
+    GroupReporter(ClusterView view, List<HaReport.DepartedNode> departed) {
         this.view = view;
-        this.gone = departed.stream()
-                .collect(Collectors.toMap(HaReport.Departed::incarnation, HaReport.Departed::at, (a, b) -> a));
-        this.present = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
+        this.departureTimes = departed.stream()
+                .collect(Collectors.toMap(HaReport.DepartedNode::incarnation, HaReport.DepartedNode::at, (a, b) -> a));
+        this.memberIds = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
     }
 
     /** Groups with how many partitions of each, for a sentence. */
-    static String named(Map<String, Integer> partitions) {
+    static String formatGroups(Map<String, Integer> partitions) {
         String names = partitions.entrySet().stream()
-                .limit(MOST_NAMED)
+                .limit(MAX_LISTED_GROUPS)
                 .map(group -> group.getValue() == 1 ? group.getKey() : group.getKey() + " (" + group.getValue() + ")")
                 .collect(Collectors.joining(", "));
-        int more = partitions.size() - MOST_NAMED;
+        int more = partitions.size() - MAX_LISTED_GROUPS;
         return more > 0 ? names + " and " + more + " more" : names;
     }
 
-    List<HaReport.Group> groups() {
+    List<HaReport.GroupInfo> groups() {
         return view.assignment().groups().entrySet().stream()
                 .map(group -> group(group.getKey(), group.getValue()))
                 .toList();
     }
 
-    private HaReport.Group group(String name, List<PartitionState> states) {
+    private HaReport.GroupInfo group(String name, List<PartitionState> states) {
         Map<String, List<PartitionState>> led = new TreeMap<>();
         List<Instant> masterless = new ArrayList<>();
         for (PartitionState state : states) {
@@ -62,7 +62,7 @@ final class GroupReporter {
                 led.computeIfAbsent(master, any -> new ArrayList<>()).add(state);
             }
         }
-        return new HaReport.Group(
+        return new HaReport.GroupInfo(
                 name,
                 states.size(),
                 led.entrySet().stream()
@@ -77,14 +77,14 @@ final class GroupReporter {
 
     private @Nullable String master(PartitionState state) {
         Leader master = state.master();
-        return master == null ? null : present.get(master.incarnation());
+        return master == null ? null : memberIds.get(master.incarnation());
     }
 
     private Instant masterlessSince(PartitionState state) {
         Leader former = state.master();
         return former == null
                 ? change(state.epoch()).at()
-                : gone.getOrDefault(former.incarnation(), view.self().startedAt());
+                : departureTimes.getOrDefault(former.incarnation(), view.self().startedAt());
     }
 
     private HaReport.GroupMaster master(String id, List<PartitionState> states) {

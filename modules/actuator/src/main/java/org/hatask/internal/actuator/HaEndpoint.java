@@ -26,9 +26,10 @@ public class HaEndpoint {
     private final HaReporter reporter;
     private final CommandHandler operations;
     private final GroupCommandHandler groups;
-    private final DurableDesk durable;
+    private final DurableTaskOperations durable;
 
-    public HaEndpoint(HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, DurableDesk durable) {
+    public HaEndpoint(
+            HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, DurableTaskOperations durable) {
         this.reporter = reporter;
         this.operations = operations;
         this.groups = groups;
@@ -87,9 +88,9 @@ public class HaEndpoint {
     }
 
     /** For probes: 503 exactly while MASTER tasks cannot run from this node. */
-    private static WebEndpointResponse<HaReport.Status> status(HaReport.Status status) {
+    private static WebEndpointResponse<HaReport.ClusterStatus> status(HaReport.ClusterStatus status) {
         return new WebEndpointResponse<>(
-                status, Boolean.TRUE.equals(status.canRun().get(HaReport.Work.MASTER)) ? 200 : 503);
+                status, Boolean.TRUE.equals(status.canRun().get(HaReport.TaskCategory.MASTER)) ? 200 : 503);
     }
 
     /**
@@ -103,7 +104,7 @@ public class HaEndpoint {
      * @param why his reason, for the history
      */
     @WriteOperation
-    public WebEndpointResponse<Object> order(
+    public WebEndpointResponse<Object> command(
             SecurityContext caller,
             // Spring Boot tells by its own annotation that a parameter may be left out.
             @org.springframework.lang.Nullable String action,
@@ -170,8 +171,8 @@ public class HaEndpoint {
     }
 
     /**
-     * {@code durable}: a command about durable tasks, see {@link DurableDesk#order}. {@code schedules}: one about a
-     * schedule, see {@link DurableDesk#orderSchedule}.
+     * {@code durable}: a command about durable tasks, see {@link DurableTaskOperations#command}. {@code schedules}: one about a
+     * schedule, see {@link DurableTaskOperations#scheduleCommand}.
      *
      * @param action {@code cancel}, {@code retry} or {@code dismiss} of a task or of all of a name, {@code pause} or {@code resume} of all of a name; of a
      *     schedule also {@code run}, {@code change} and {@code restore}
@@ -182,7 +183,7 @@ public class HaEndpoint {
      * @param time the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
      */
     @WriteOperation
-    public WebEndpointResponse<Object> orderInSection(
+    public WebEndpointResponse<Object> sectionCommand(
             SecurityContext caller,
             @Selector String section,
             @org.springframework.lang.Nullable String action,
@@ -193,8 +194,8 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String zone,
             @org.springframework.lang.Nullable String time) {
         return switch (section) {
-            case "durable" -> durable.order(nameOf(caller), action, id, task, state);
-            case "schedules" -> durable.orderSchedule(nameOf(caller), action, task, id, cron, zone, time);
+            case "durable" -> durable.command(nameOf(caller), action, id, task, state);
+            case "schedules" -> durable.scheduleCommand(nameOf(caller), action, task, id, cron, zone, time);
             default -> new WebEndpointResponse<>(404);
         };
     }

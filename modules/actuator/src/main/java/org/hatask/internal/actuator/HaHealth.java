@@ -21,7 +21,7 @@ public final class HaHealth {
     /**
      * @param status a code of Spring Boot's health
      */
-    public record Report(String status, Map<String, Object> details) {}
+    public record HealthResult(String status, Map<String, Object> details) {}
 
     private final ClusterState cluster;
     private final Mastership mastership;
@@ -49,7 +49,7 @@ public final class HaHealth {
     }
 
     /** How it is now. Thread-safe. */
-    public Report report() {
+    public HealthResult report() {
         ClusterView view = cluster.view();
         Coordination.CoordinationStatus status = coordination.status();
         Master master = view.master();
@@ -60,8 +60,8 @@ public final class HaHealth {
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());
         details.put("coordination", status.state());
-        HaReport.Status judged = reporter.status();
-        details.put("status", detailed ? judged : HaOverview.Status.of(judged));
+        HaReport.ClusterStatus judged = reporter.status();
+        details.put("status", detailed ? judged : HaOverview.StatusOverview.of(judged));
         Supervisor.EngineFailure failure = reporter.engineFailure();
         if (failure != null) {
             details.put("reason", "the engine has failed" + (detailed ? ": " + failure.reason() : ""));
@@ -78,6 +78,6 @@ public final class HaHealth {
         if (detailed && beans != null) {
             details.put("standby", beans);
         }
-        return new Report(failure != null ? "DOWN" : view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
+        return new HealthResult(failure != null ? "DOWN" : view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
     }
 }

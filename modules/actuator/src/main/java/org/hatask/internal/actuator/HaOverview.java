@@ -13,41 +13,45 @@ import org.jspecify.annotations.Nullable;
  * @param more how to get the full report
  */
 public record HaOverview(
-        Status status, OwnNode node, @Nullable Master master, List<Member> members, String more) {
+        StatusOverview status,
+        NodeOverview node,
+        @Nullable MasterOverview master,
+        List<MemberOverview> members,
+        String more) {
 
     /** The status without its concerns, whose texts quote keys and errors. */
-    public record Status(HaReport.Level level, Map<HaReport.Work, Boolean> canRun) {
+    public record StatusOverview(HaReport.StatusLevel level, Map<HaReport.TaskCategory, Boolean> canRun) {
 
-        static Status of(HaReport.Status status) {
-            return new Status(status.level(), status.canRun());
+        static StatusOverview of(HaReport.ClusterStatus status) {
+            return new StatusOverview(status.level(), status.canRun());
         }
     }
 
     /** The node that answers. */
-    public record OwnNode(String id, Role role, String state) {}
+    public record NodeOverview(String id, Role role, String state) {}
 
     /** The master as this node sees it. */
-    public record Master(String id, long epoch) {}
+    public record MasterOverview(String id, long epoch) {}
 
     /** A member of the cluster. */
-    public record Member(String id, Role role, String state, Health health) {}
+    public record MemberOverview(String id, Role role, String state, HealthOverview health) {}
 
     /** A member's health without the reason, which may quote an error. */
-    public record Health(String status) {}
+    public record HealthOverview(String status) {}
 
     static HaOverview of(HaReport report) {
         HaReport.OwnNode node = report.node();
         HaReport.MasterInfo master = report.master();
         return new HaOverview(
-                Status.of(report.status()),
-                new OwnNode(node.id(), node.role(), node.state()),
-                master == null ? null : new Master(master.id(), master.epoch()),
+                StatusOverview.of(report.status()),
+                new NodeOverview(node.id(), node.role(), node.state()),
+                master == null ? null : new MasterOverview(master.id(), master.epoch()),
                 report.members().stream()
-                        .map(member -> new Member(
+                        .map(member -> new MemberOverview(
                                 member.id(),
                                 member.role(),
                                 member.state(),
-                                new Health(member.health().status())))
+                                new HealthOverview(member.health().status())))
                         .toList(),
                 "For the full report, add ha to management.endpoints.web.exposure.include or set ha.console.enabled=true");
     }

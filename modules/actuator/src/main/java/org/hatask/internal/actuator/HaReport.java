@@ -43,25 +43,25 @@ import org.jspecify.annotations.Nullable;
  */
 public record HaReport(
         Instant now,
-        Status status,
+        ClusterStatus status,
         String cluster,
         String topology,
         Architecture architecture,
         OwnNode node,
         @Nullable MasterInfo master,
         @Nullable Masterless masterless,
-        List<Member> members,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Group> groups,
-        List<Departed> departed,
-        Totals totals,
-        List<Task> tasks,
-        List<Blocked> blocked,
-        FailureDetection failureDetection,
+        List<MemberInfo> members,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<GroupInfo> groups,
+        List<DepartedNode> departed,
+        CallTotals totals,
+        List<TaskReport> tasks,
+        List<BlockedCallsInfo> blocked,
+        FailureDetectionInfo failureDetection,
         CoordinationInfo coordination,
-        List<Change> history,
-        @Nullable Appointed appointed,
+        List<MasterChangeInfo> history,
+        @Nullable AppointmentInfo appointed,
         List<OperatorAction> actions,
-        List<Event> events,
+        List<EventInfo> events,
         @Nullable StandbyStatus standby) {
 
     /**
@@ -71,17 +71,21 @@ public record HaReport(
      * @param canRun the same by kind, without the kinds that this application does not have
      * @param concerns what to look at, the gravest first
      */
-    public record Status(
-            Level level, @Nullable Instant since, String summary, Map<Work, Boolean> canRun, List<Concern> concerns) {
+    public record ClusterStatus(
+            StatusLevel level,
+            @Nullable Instant since,
+            String summary,
+            Map<TaskCategory, Boolean> canRun,
+            List<Concern> concerns) {
 
-        public Status {
+        public ClusterStatus {
             canRun = Collections.unmodifiableMap(new EnumMap<>(canRun));
             concerns = List.copyOf(concerns);
         }
     }
 
     /** How the cluster is. */
-    public enum Level {
+    public enum StatusLevel {
         OK,
         /** All tasks can run, and there is something to look at. */
         DEGRADED,
@@ -90,7 +94,7 @@ public record HaReport(
     }
 
     /** Kinds of tasks that may be able to run, or not, each for itself. */
-    public enum Work {
+    public enum TaskCategory {
         /** Of the cluster's master. */
         MASTER,
         /** Of the masters of groups: whether all of them can run. */
@@ -140,7 +144,8 @@ public record HaReport(
      * @param since when that was said
      * @param by who said so
      */
-    public record Appointed(@Nullable String node, @Nullable String demoted, Instant since, String by) {}
+    public record AppointmentInfo(
+            @Nullable String node, @Nullable String demoted, Instant since, String by) {}
 
     /**
      * @param id its name
@@ -183,7 +188,7 @@ public record HaReport(
      * @param drained ids of the nodes that are not to lead it, by an operator's order; left out when there are none
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    public record Group(
+    public record GroupInfo(
             String name,
             int partitions,
             List<GroupMaster> masters,
@@ -237,7 +242,7 @@ public record HaReport(
      * @param at when it was gone, by this node's clock
      * @param how how it went
      */
-    public record Departed(String id, String incarnation, Instant at, Departure how) {}
+    public record DepartedNode(String id, String incarnation, Instant at, Departure how) {}
 
     /** How a node goes. */
     public enum Departure {
@@ -271,7 +276,7 @@ public record HaReport(
      * @param running the twenty longest running there, the oldest first, or null
      * @param tasksNotHere names of its tasks that this node lacks; null when it does not say which tasks it has
      */
-    public record Member(
+    public record MemberInfo(
             String id,
             String incarnation,
             @Nullable String version,
@@ -280,17 +285,17 @@ public record HaReport(
             Role role,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Integer> leads,
             String state,
-            @Nullable Drained drained,
-            Health health,
+            @Nullable DrainInfo drained,
+            HealthInfo health,
             boolean masterEligible,
             boolean acceptsTasks,
             int weight,
             @Nullable String zone,
-            @Nullable Totals totals,
-            @Nullable Load load,
+            @Nullable CallTotals totals,
+            @Nullable LoadInfo load,
             @Nullable Integer inFlight,
-            @Nullable RunningTask oldestTask,
-            @Nullable List<RunningTask> running,
+            @Nullable RunningTaskInfo oldestTask,
+            @Nullable List<RunningTaskInfo> running,
             @Nullable List<String> tasksNotHere) {}
 
     /**
@@ -298,34 +303,34 @@ public record HaReport(
      * @param reason why it is not up, or null
      * @param since when that came about, by this node's clock
      */
-    public record Health(String status, @Nullable String reason, Instant since) {}
+    public record HealthInfo(String status, @Nullable String reason, Instant since) {}
 
     /**
      * @param panic whether so many nodes look sick that none is left out
      * @param sickTasks tasks that were overdue on several nodes, so that they are to blame and not the nodes
      */
-    public record FailureDetection(boolean panic, List<SickTask> sickTasks) {}
+    public record FailureDetectionInfo(boolean panic, List<SickTaskInfo> sickTasks) {}
 
     /**
      * @param task name of the task
      * @param nodes where it was overdue
      * @param since when that was found out
      */
-    public record SickTask(String task, List<String> nodes, Instant since) {}
+    public record SickTaskInfo(String task, List<String> nodes, Instant since) {}
 
     /**
      * @param at when, by the clock of the node that wrote it
      * @param by who said so
      * @param why his reason, or null
      */
-    public record Drained(Instant at, String by, @Nullable String why) {}
+    public record DrainInfo(Instant at, String by, @Nullable String why) {}
 
     /**
      * @param system load average of the machine's last minute, or null where it has none
      * @param heapUsed bytes
      * @param heapMax bytes, or null where there is no limit
      */
-    public record Load(
+    public record LoadInfo(
             @Nullable Double system,
             long heapUsed,
             @Nullable Long heapMax) {}
@@ -335,7 +340,7 @@ public record HaReport(
      * @param taskId id of the execution
      * @param runningMillis since it was taken on
      */
-    public record RunningTask(String task, String taskId, long runningMillis) {}
+    public record RunningTaskInfo(String task, String taskId, long runningMillis) {}
 
     /**
      * @param at when this node saw it, the last time
@@ -344,7 +349,7 @@ public record HaReport(
      * @param text what happened, to be read after the node's name
      * @param count how often in a row
      */
-    public record Event(
+    public record EventInfo(
             Instant at, EventKind kind, @Nullable String node, String text, int count) {
 
         boolean isSame(EventKind otherKind, @Nullable String otherNode, String otherText) {
@@ -385,7 +390,7 @@ public record HaReport(
      * @param usualMillis median of the last of these, or null before the first
      * @param byNode the same of each member on which it was called or executed
      */
-    public record Task(
+    public record TaskReport(
             String name,
             Role role,
             List<String> nodes,
@@ -403,7 +408,7 @@ public record HaReport(
             @Nullable Double usualMillis,
             Map<String, TaskOnNode> byNode) {}
 
-    /** The figures of a {@link Task} on one node since its start: calls count where they are made, runs where they are executed. */
+    /** The figures of a {@link TaskReport} on one node since its start: calls count where they are made, runs where they are executed. */
     public record TaskOnNode(
             long calls,
             double perSecond,
@@ -415,11 +420,11 @@ public record HaReport(
             @Nullable Double usualMillis) {}
 
     /**
-     * The figures of all tasks together, as those of a {@link Task}.
+     * The figures of all tasks together, as those of a {@link TaskReport}.
      *
      * @param queued attempts that wait for a thread now
      */
-    public record Totals(long calls, double perSecond, long failures, long retries, long executed, int queued) {}
+    public record CallTotals(long calls, double perSecond, long failures, long retries, long executed, int queued) {}
 
     /**
      * Calls of a task that no node takes now.
@@ -429,7 +434,7 @@ public record HaReport(
      * @param longestMillis for how long the first of them has
      * @param reason why that one does
      */
-    public record Blocked(String task, String node, int calls, long longestMillis, String reason) {}
+    public record BlockedCallsInfo(String task, String node, int calls, long longestMillis, String reason) {}
 
     /**
      * @param state of the connection
@@ -453,7 +458,7 @@ public record HaReport(
      * @param cause why
      * @param gapMillis from the former master's last sign of life to the new one, or null where there was none
      */
-    public record Change(
+    public record MasterChangeInfo(
             long epoch,
             String node,
             String incarnation,

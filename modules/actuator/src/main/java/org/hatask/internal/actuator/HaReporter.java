@@ -44,7 +44,7 @@ public final class HaReporter {
     private final NodeHealth health;
     private final MemberReporter members;
     private final StatisticsPoller poller;
-    private final FirstSeen firstSeen = new FirstSeen();
+    private final ConcernTimestamps firstSeen = new ConcernTimestamps();
     private final RecentEvents events;
     private final Supervisor supervisor;
     private final Clock clock;
@@ -108,10 +108,10 @@ public final class HaReporter {
     HaReport report(ClusterStatistics statistics) {
         ClusterView view = cluster.view();
         HaReport.OwnNode self = ownNode(view);
-        Concerns.Known known = known(view, self, statistics);
+        StatusEvaluator.StatusInput known = statusInput(view, self, statistics);
         return new HaReport(
                 known.now(),
-                Concerns.judge(known, firstSeen),
+                StatusEvaluator.evaluate(known, firstSeen),
                 clusterName,
                 architecture.topology(),
                 architecture,
@@ -136,9 +136,9 @@ public final class HaReporter {
     }
 
     /** How the cluster is: the same wherever it is shown. */
-    HaReport.Status status() {
+    HaReport.ClusterStatus status() {
         ClusterView view = cluster.view();
-        return Concerns.judge(known(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
+        return StatusEvaluator.evaluate(statusInput(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
     }
 
     Supervisor.@Nullable EngineFailure engineFailure() {
@@ -146,14 +146,15 @@ public final class HaReporter {
     }
 
     /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */
-    public @Nullable Boolean canRun(HaReport.Work work) {
+    public @Nullable Boolean canRun(HaReport.TaskCategory work) {
         return status().canRun().get(work);
     }
 
-    private Concerns.Known known(ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
-        List<HaReport.Departed> departed = events.departed();
-        List<HaReport.Group> groups = new GroupReporter(view, departed).groups();
-        return new Concerns.Known(
+    private StatusEvaluator.StatusInput statusInput(
+            ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
+        List<HaReport.DepartedNode> departed = events.departed();
+        List<HaReport.GroupInfo> groups = new GroupReporter(view, departed).groups();
+        return new StatusEvaluator.StatusInput(
                 clock.instant(),
                 self,
                 master(view),
@@ -173,9 +174,9 @@ public final class HaReporter {
                 supervisor.failure());
     }
 
-    private List<HaReport.Change> history() {
+    private List<HaReport.MasterChangeInfo> history() {
         return election.history().stream()
-                .map(change -> new HaReport.Change(
+                .map(change -> new HaReport.MasterChangeInfo(
                         change.epoch(),
                         change.nodeId(),
                         change.incarnation(),
@@ -185,10 +186,10 @@ public final class HaReporter {
                 .toList();
     }
 
-    private static HaReport.@Nullable Appointed appointed(OperatorCommands.@Nullable Appointment appointment) {
+    private static HaReport.@Nullable AppointmentInfo appointed(OperatorCommands.@Nullable Appointment appointment) {
         return appointment == null
                 ? null
-                : new HaReport.Appointed(
+                : new HaReport.AppointmentInfo(
                         appointment.nodeId(), appointment.demoted(), appointment.at(), appointment.by());
     }
 
@@ -233,7 +234,7 @@ public final class HaReporter {
         Coordination.CoordinationStatus connection = coordination.status();
         if (master != null
                 && connection.state() != Coordination.Connectivity.CONNECTED
-                && (master.is(view.self()) ? self.role() != Role.MASTER : members.isDeposedByItsOwnWord(view))) {
+                && (master.is(view.self()) ? self.role() != Role.MASTER : members.masterReportsExpiredLease(view))) {
             return new HaReport.Masterless(connection.since(), master.nodeId(), master.epoch());
         }
         Instant since = view.masterlessSince();
@@ -244,15 +245,16 @@ public final class HaReporter {
                         since, former == null ? null : former.nodeId(), former == null ? null : former.epoch());
     }
 
-    private HaReport.FailureDetection failureDetection() {
-        return new HaReport.FailureDetection(
+    private HaReport.FailureDetectionInfo failureDetection() {
+        return new HaReport.FailureDetectionInfo(
                 health.isPanic(),
                 health.sickTasks().stream()
-                        .map(task -> new HaReport.SickTask(task.task(), task.nodes(), task.since()))
+                        .map(task -> new HaReport.SickTaskInfo(task.task(), task.nodes(), task.since()))
                         .toList());
     }
 
-    private static HaReport.Task task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
+    private static HaReport.TaskReport task(
+            ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
         HaReport.TaskOnNode figures = ClusterStatistics.sum(byNode.values());
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
@@ -260,7 +262,7 @@ public final class HaReporter {
             node.findIncompatibility(task.nameOn(node), task.signature())
                     .ifPresentOrElse(lack -> missingOn.put(node.id(), lack), () -> nodes.add(node.id()));
         }
-        return new HaReport.Task(
+        return new HaReport.TaskReport(
                 task.name(),
                 task.role(),
                 nodes,

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberReporter {
 
     /** Of what runs on a node, the longest that a report names. */
-    private static final int MOST_RUNNING = 20;
+    private static final int MAX_RUNNING_TASKS = 20;
 
     private final Supplier<TaskRegistry> registry;
     private final LinkTransport transport;
@@ -35,7 +35,7 @@ final class MemberReporter {
     }
 
     /** @param groups who leads what */
-    List<HaReport.Member> members(ClusterView view, List<HaReport.Group> groups, ClusterStatistics statistics) {
+    List<HaReport.MemberInfo> members(ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics) {
         List<LinkInfo> links = transport.links();
         Map<String, Map<String, Integer>> leads = new HashMap<>();
         groups.forEach(
@@ -46,15 +46,15 @@ final class MemberReporter {
                 .toList();
     }
 
-    private HaReport.Member member(
+    private HaReport.MemberInfo member(
             ClusterView view,
             Node node,
             Map<String, Integer> leads,
             List<LinkInfo> links,
             ClusterStatistics statistics) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
-        List<HaReport.RunningTask> running = report == null ? null : running(report);
-        return new HaReport.Member(
+        List<HaReport.RunningTaskInfo> running = report == null ? null : running(report);
+        return new HaReport.MemberInfo(
                 node.id(),
                 node.incarnation(),
                 node.version(),
@@ -78,7 +78,7 @@ final class MemberReporter {
     }
 
     /** Whether the master itself says that it leads no more, as its lease is over. */
-    boolean isDeposedByItsOwnWord(ClusterView view) {
+    boolean masterReportsExpiredLease(ClusterView view) {
         Node master = view.masterNode().orElse(null);
         NodeReport report = master == null ? null : lastReport(master, transport.links());
         return report != null && report.epoch() == 0;
@@ -94,31 +94,31 @@ final class MemberReporter {
                 .orElse(null);
     }
 
-    private static List<HaReport.RunningTask> running(NodeReport report) {
+    private static List<HaReport.RunningTaskInfo> running(NodeReport report) {
         return report.running().stream()
                 .sorted(Comparator.comparing(NodeReport.RunningTask::runningMillis)
                         .reversed())
-                .limit(MOST_RUNNING)
-                .map(task -> new HaReport.RunningTask(task.task(), task.taskId(), task.runningMillis()))
+                .limit(MAX_RUNNING_TASKS)
+                .map(task -> new HaReport.RunningTaskInfo(task.task(), task.taskId(), task.runningMillis()))
                 .toList();
     }
 
-    private static HaReport.@Nullable Load load(@Nullable NodeReport report) {
+    private static HaReport.@Nullable LoadInfo load(@Nullable NodeReport report) {
         return report == null
                 ? null
-                : new HaReport.Load(
+                : new HaReport.LoadInfo(
                         report.load() < 0 ? null : report.load(),
                         report.heapUsed(),
                         report.heapMax() < 0 ? null : report.heapMax());
     }
 
-    private static HaReport.@Nullable Drained drained(OperatorCommands.@Nullable DrainCommand drain) {
-        return drain == null ? null : new HaReport.Drained(drain.at(), drain.by(), drain.why());
+    private static HaReport.@Nullable DrainInfo drained(OperatorCommands.@Nullable DrainCommand drain) {
+        return drain == null ? null : new HaReport.DrainInfo(drain.at(), drain.by(), drain.why());
     }
 
-    private HaReport.Health health(Node node) {
+    private HaReport.HealthInfo health(Node node) {
         NodeCondition condition = health.condition(node);
-        return new HaReport.Health(condition.status().name(), condition.reason(), condition.since());
+        return new HaReport.HealthInfo(condition.status().name(), condition.reason(), condition.since());
     }
 
     private @Nullable List<String> tasksNotHere(Node node) {

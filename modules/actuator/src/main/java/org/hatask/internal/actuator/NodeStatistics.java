@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks by name, those that were called or executed there
  * @param blocked calls that wait there for a node
  */
-record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.Blocked> blocked) {
+record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.BlockedCallsInfo> blocked) {
 
     NodeStatistics {
         tasks = Map.copyOf(tasks);
@@ -31,7 +31,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
 
     static NodeStatistics of(String node, TaskRegistry registry, Dispatcher dispatcher, TaskExecutor executor) {
         Map<String, HaReport.TaskOnNode> tasks = new HashMap<>();
-        List<HaReport.Blocked> blocked = new ArrayList<>();
+        List<HaReport.BlockedCallsInfo> blocked = new ArrayList<>();
         for (TaskDefinition task : registry.all()) {
             TaskStatistics.Snapshot calls = dispatcher.statistics(task);
             long executed = executor.successCount(task.name());
@@ -50,7 +50,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
             }
             TaskStatistics.BlockedCalls waiting = calls.blocked();
             if (waiting != null) {
-                blocked.add(new HaReport.Blocked(
+                blocked.add(new HaReport.BlockedCallsInfo(
                         task.name(), node, waiting.calls(), waiting.longest().toMillis(), waiting.reason()));
             }
         }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.actuator.HaReport.Severity;
-import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
@@ -24,48 +24,48 @@ public final class OutageLog implements SmartLifecycle {
     private static final long PERIOD_SECONDS = 5;
 
     /** How many looks in a row an election may take. */
-    private static final int PATIENCE = 2;
+    private static final int TOLERATED_CHECKS = 2;
 
     private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
 
-    private final Supplier<HaReport.Status> status;
+    private final Supplier<HaReport.ClusterStatus> status;
     private volatile @Nullable ScheduledExecutorService timer;
 
-    private int looks;
-    private final Set<Work> told = EnumSet.noneOf(Work.class);
+    private int failedChecks;
+    private final Set<TaskCategory> logged = EnumSet.noneOf(TaskCategory.class);
 
     public OutageLog(HaReporter reporter) {
         this(reporter::status);
     }
 
-    OutageLog(Supplier<HaReport.Status> status) {
+    OutageLog(Supplier<HaReport.ClusterStatus> status) {
         this.status = status;
     }
 
-    void look() {
-        HaReport.Status now = status.get();
-        Set<Work> blocked = EnumSet.noneOf(Work.class);
+    void check() {
+        HaReport.ClusterStatus now = status.get();
+        Set<TaskCategory> blocked = EnumSet.noneOf(TaskCategory.class);
         now.canRun().forEach((work, can) -> {
-            if (!can && work != Work.DURABLE) {
+            if (!can && work != TaskCategory.DURABLE) {
                 blocked.add(work);
             }
         });
-        looks = blocked.isEmpty() ? 0 : looks + 1;
-        String over = told.stream()
+        failedChecks = blocked.isEmpty() ? 0 : failedChecks + 1;
+        String over = logged.stream()
                 .filter(work -> !blocked.contains(work))
-                .map(Work::name)
+                .map(TaskCategory::name)
                 .collect(Collectors.joining(" and "));
         if (!over.isEmpty()) {
             log.info("{} tasks can run again", over);
-            told.retainAll(blocked);
+            logged.retainAll(blocked);
         }
-        if (looks > PATIENCE && !blocked.equals(told)) {
+        if (failedChecks > TOLERATED_CHECKS && !blocked.equals(logged)) {
             log.warn("{}. {}", now.summary(), reasons(now));
-            told.addAll(blocked);
+            logged.addAll(blocked);
         }
     }
 
-    private static String reasons(HaReport.Status status) {
+    private static String reasons(HaReport.ClusterStatus status) {
         return status.concerns().stream()
                 .filter(concern -> concern.severity() == Severity.CRITICAL)
                 .map(concern ->
@@ -73,9 +73,9 @@ public final class OutageLog implements SmartLifecycle {
                 .collect(Collectors.joining(". "));
     }
 
-    private void lookAgain() {
+    private void checkGuarded() {
         try {
-            look();
+            check();
         } catch (RuntimeException e) {
             log.error("Whether tasks can run could not be judged; trying again", e);
         }
@@ -84,7 +84,7 @@ public final class OutageLog implements SmartLifecycle {
     @Override
     public void start() {
         ScheduledExecutorService started = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
-        started.scheduleWithFixedDelay(this::lookAgain, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+        started.scheduleWithFixedDelay(this::checkGuarded, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
         timer = started;
     }
 

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.event.EventListener;
 
 /**
- * Remembers what this node has seen of the cluster since its start: the last {@value #MOST} events, and who left; warns of those who did so
+ * Remembers what this node has seen of the cluster since its start: the last {@value #MAX_EVENTS} events, and who left; warns of those who did so
  * without a word. Told on the
  * thread of all events, read by any; its monitor guards all.
  */
@@ -38,15 +38,15 @@ public final class RecentEvents implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(RecentEvents.class);
 
-    static final int MOST = 100;
-    private static final int MOST_DEPARTED = 50;
-    private static final int LONGEST_TEXT = 300;
-    private static final Duration MISSED = Duration.ofHours(1);
+    static final int MAX_EVENTS = 100;
+    private static final int MAX_DEPARTED = 50;
+    private static final int MAX_TEXT_LENGTH = 300;
+    private static final Duration DEPARTED_RETENTION = Duration.ofHours(1);
 
     private final Predicate<Node> leaving;
     private final Clock clock;
-    private final Deque<HaReport.Event> events = new ArrayDeque<>();
-    private final Map<String, HaReport.Departed> departed = new LinkedHashMap<>();
+    private final Deque<HaReport.EventInfo> events = new ArrayDeque<>();
+    private final Map<String, HaReport.DepartedNode> departed = new LinkedHashMap<>();
 
     /** Incarnations of members that could not be reached by the last word on their health. */
     private final Set<String> unreachable = new HashSet<>();
@@ -58,13 +58,13 @@ public final class RecentEvents implements ClusterListener {
     }
 
     /** The oldest first. */
-    synchronized List<HaReport.Event> events() {
+    synchronized List<HaReport.EventInfo> events() {
         return List.copyOf(events);
     }
 
     /** Who left within the last hour and has not come back, the first one first. */
-    synchronized List<HaReport.Departed> departed() {
-        Instant begin = clock.instant().minus(MISSED);
+    synchronized List<HaReport.DepartedNode> departed() {
+        Instant begin = clock.instant().minus(DEPARTED_RETENTION);
         return departed.values().stream()
                 .filter(node -> node.at().isAfter(begin))
                 .toList();
@@ -74,14 +74,14 @@ public final class RecentEvents implements ClusterListener {
     public synchronized void viewChanged(ClusterView before, ClusterView after) {
         for (Node node : before.members()) {
             if (after.members().stream().noneMatch(node::isSameProcessAs)) {
-                left(node, before, after);
+                recordDeparture(node, before, after);
             }
         }
         for (Node node : after.members()) {
             before.members().stream()
                     .filter(node::isSameProcessAs)
                     .findFirst()
-                    .ifPresentOrElse(old -> compare(old, node), () -> joined(node));
+                    .ifPresentOrElse(old -> recordStateChange(old, node), () -> recordJoin(node));
         }
         unreachable.retainAll(after.members().stream().map(Node::incarnation).toList());
         Master master = after.master();
@@ -94,12 +94,12 @@ public final class RecentEvents implements ClusterListener {
                     "leads no more, epoch " + before.master().epoch() + " is over; there is no master");
         }
         if (before.assignment().lastEpoch() != 0) {
-            groups(before.assignment(), after.assignment());
+            recordGroupTakeovers(before.assignment(), after.assignment());
         }
     }
 
     /** What was handed over as planned is no event: to spread the work is routine. */
-    private void groups(Assignment before, Assignment after) {
+    private void recordGroupTakeovers(Assignment before, Assignment after) {
         Map<String, Map<String, Integer>> taken = new TreeMap<>();
         after.groups().forEach((group, states) -> {
             for (int number = 0; number < states.size(); number++) {
@@ -111,16 +111,16 @@ public final class RecentEvents implements ClusterListener {
                 }
             }
         });
-        taken.forEach(
-                (node, groups) -> add(HaReport.EventKind.MASTER, node, "took over " + GroupReporter.named(groups)));
+        taken.forEach((node, groups) ->
+                add(HaReport.EventKind.MASTER, node, "took over " + GroupReporter.formatGroups(groups)));
     }
 
-    private void joined(Node node) {
+    private void recordJoin(Node node) {
         departed.remove(node.id());
         add(HaReport.EventKind.JOINED, node.id(), "joined (" + node.uri() + ")");
     }
 
-    private void left(Node node, ClusterView before, ClusterView after) {
+    private void recordDeparture(Node node, ClusterView before, ClusterView after) {
         HaReport.Departure how = departure(node, before);
         if (how == HaReport.Departure.VANISHED && !node.isSameProcessAs(after.self())) {
             log.warn("Node {} is gone and did not sign off: see the end of its log, and start it again", node.id());
@@ -135,8 +135,8 @@ public final class RecentEvents implements ClusterListener {
                 });
         if (after.member(node.id()).isEmpty()) {
             departed.remove(node.id());
-            departed.put(node.id(), new HaReport.Departed(node.id(), node.incarnation(), clock.instant(), how));
-            if (departed.size() > MOST_DEPARTED) {
+            departed.put(node.id(), new HaReport.DepartedNode(node.id(), node.incarnation(), clock.instant(), how));
+            if (departed.size() > MAX_DEPARTED) {
                 departed.remove(departed.keySet().iterator().next());
             }
         }
@@ -158,7 +158,7 @@ public final class RecentEvents implements ClusterListener {
                 : HaReport.Departure.UNKNOWN;
     }
 
-    private void compare(Node before, Node after) {
+    private void recordStateChange(Node before, Node after) {
         if (before.state() != after.state()) {
             add(
                     HaReport.EventKind.STATE,
@@ -195,15 +195,15 @@ public final class RecentEvents implements ClusterListener {
 
     /** The same thing over and over, such as a thousand tasks of one node, is one event. */
     private synchronized void add(HaReport.EventKind kind, @Nullable String node, String text) {
-        String line = OneLine.of(text, LONGEST_TEXT);
-        HaReport.Event last = events.peekLast();
+        String line = OneLine.of(text, MAX_TEXT_LENGTH);
+        HaReport.EventInfo last = events.peekLast();
         int count = 1;
         if (last != null && last.isSame(kind, node, line)) {
             count += last.count();
             events.removeLast();
         }
-        events.addLast(new HaReport.Event(clock.instant(), kind, node, line, count));
-        if (events.size() > MOST) {
+        events.addLast(new HaReport.EventInfo(clock.instant(), kind, node, line, count));
+        if (events.size() > MAX_EVENTS) {
             events.removeFirst();
         }
     }

@@ -32,7 +32,7 @@ final class StatisticsPoller {
     /** A little less than the time between two looks of the console. */
     private static final long PERIOD_NANOS = Duration.ofMillis(900).toNanos();
 
-    private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long MAX_AGE_NANOS = Duration.ofSeconds(3).toNanos();
 
     private static final Supplier<ObjectMapper> JSON =
@@ -42,7 +42,7 @@ final class StatisticsPoller {
     private final LongSupplier nanoTime;
 
     /** By incarnation. */
-    private final Map<String, Peer> peers = new ConcurrentHashMap<>();
+    private final Map<String, PolledNode> peers = new ConcurrentHashMap<>();
 
     StatisticsPoller(Function<Node, CompletableFuture<byte[]>> transport, LongSupplier nanoTime) {
         this.transport = transport;
@@ -56,7 +56,8 @@ final class StatisticsPoller {
         Map<String, CompletableFuture<byte[]>> answers = new HashMap<>();
         others.forEach(node -> answers.put(
                 node.id(),
-                peers.computeIfAbsent(node.incarnation(), any -> new Peer()).poll(node, now)));
+                peers.computeIfAbsent(node.incarnation(), any -> new PolledNode())
+                        .poll(node, now)));
         Map<String, NodeStatistics> found = new HashMap<>();
         answers.forEach((id, answer) -> {
             NodeStatistics statistics = read(id, answer.join());
@@ -67,33 +68,34 @@ final class StatisticsPoller {
         return found;
     }
 
-    private record Answer(byte[] json, long atNanos) {}
+    private record CachedResponse(byte[] json, long atNanos) {}
 
     /** One other process. Its monitor guards what was asked; the answer comes on a thread of the links. */
-    private final class Peer {
+    private final class PolledNode {
 
-        private @Nullable CompletableFuture<byte[]> question;
-        private long askedNanos;
+        private @Nullable CompletableFuture<byte[]> request;
+        private long requestedNanos;
 
         /** The answer to that question, or no bytes when patience is over. */
-        private CompletableFuture<byte[]> inTime = new CompletableFuture<>();
+        private CompletableFuture<byte[]> responseOrTimeout = new CompletableFuture<>();
 
-        private volatile @Nullable Answer last;
+        private volatile @Nullable CachedResponse last;
 
         synchronized CompletableFuture<byte[]> poll(Node node, long now) {
-            if (question == null || now - askedNanos >= PERIOD_NANOS) {
-                askedNanos = now;
+            if (request == null || now - requestedNanos >= PERIOD_NANOS) {
+                requestedNanos = now;
                 CompletableFuture<byte[]> asked = transport.apply(node);
-                if (asked != question) {
-                    question = asked;
-                    asked.thenAccept(json -> last = new Answer(json, nanoTime.getAsLong()));
-                    inTime = asked.copy().completeOnTimeout(new byte[0], PATIENCE_NANOS, TimeUnit.NANOSECONDS);
+                if (asked != request) {
+                    request = asked;
+                    asked.thenAccept(json -> last = new CachedResponse(json, nanoTime.getAsLong()));
+                    responseOrTimeout =
+                            asked.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                 }
             }
-            Answer known = last;
+            CachedResponse known = last;
             return known != null && now - known.atNanos() <= MAX_AGE_NANOS
                     ? CompletableFuture.completedFuture(known.json())
-                    : inTime;
+                    : responseOrTimeout;
         }
     }
 

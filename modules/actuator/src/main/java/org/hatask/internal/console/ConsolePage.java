@@ -55,12 +55,12 @@ public final class ConsolePage {
         }
     }
 
-    boolean takesCommands() {
+    boolean acceptsCommands() {
         return commands;
     }
 
     /** @param token what a command has to carry so that it is not taken for a forged one, or null where nothing is asked for */
-    public String html(@Nullable ForgeryToken token) {
+    public String html(@Nullable CsrfHeader token) {
         return template.replace("{endpoint}", HtmlUtils.htmlEscape(endpoint))
                 .replace("{commands}", Boolean.toString(commands))
                 .replace("{token-header}", token == null ? "" : HtmlUtils.htmlEscape(token.header()))
@@ -71,5 +71,5 @@ public final class ConsolePage {
      * @param header name of the header
      * @param value its value
      */
-    public record ForgeryToken(String header, String value) {}
+    public record CsrfHeader(String header, String value) {}
 }

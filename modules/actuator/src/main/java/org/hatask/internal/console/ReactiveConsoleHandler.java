@@ -2,7 +2,7 @@ package org.hatask.internal.console;
 
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
-import org.hatask.internal.console.ConsolePage.ForgeryToken;
+import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
@@ -17,17 +17,17 @@ public final class ReactiveConsoleHandler implements WebHandler {
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
 
     private final ConsolePage page;
-    private final Function<ServerWebExchange, Mono<ForgeryToken>> tokens;
+    private final Function<ServerWebExchange, Mono<CsrfHeader>> tokens;
 
     /** @param tokens the token of a request against forged ones, or empty; asked only where commands are taken, as it may begin a session */
-    public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<ForgeryToken>> tokens) {
+    public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> tokens) {
         this.page = page;
         this.tokens = tokens;
     }
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange) {
-        Mono<ForgeryToken> token = page.takesCommands() ? tokens.apply(exchange) : Mono.empty();
+        Mono<CsrfHeader> token = page.acceptsCommands() ? tokens.apply(exchange) : Mono.empty();
         return token.map(page::html)
                 .switchIfEmpty(Mono.fromSupplier(() -> page.html(null)))
                 .flatMap(html -> write(exchange.getResponse(), html.getBytes(StandardCharsets.UTF_8)));

@@ -1,18 +1,18 @@
 package org.hatask.internal.console;
 
 import java.util.function.Function;
-import org.hatask.internal.console.ConsolePage.ForgeryToken;
+import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.springframework.security.web.server.csrf.CsrfToken;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Mono;
 
 /** What {@link SecurityTokens} is, for reactive applications. */
-public final class ReactiveSecurityTokens implements Function<ServerWebExchange, Mono<ForgeryToken>> {
+public final class ReactiveSecurityTokens implements Function<ServerWebExchange, Mono<CsrfHeader>> {
 
     @Override
-    public Mono<ForgeryToken> apply(ServerWebExchange exchange) {
+    public Mono<CsrfHeader> apply(ServerWebExchange exchange) {
         return exchange.getAttribute(CsrfToken.class.getName()) instanceof Mono<?> token
-                ? token.cast(CsrfToken.class).map(known -> new ForgeryToken(known.getHeaderName(), known.getToken()))
+                ? token.cast(CsrfToken.class).map(known -> new CsrfHeader(known.getHeaderName(), known.getToken()))
                 : Mono.empty();
     }
 }

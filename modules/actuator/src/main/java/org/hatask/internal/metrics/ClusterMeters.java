@@ -37,14 +37,14 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
     private final List<Timer> absences = new CopyOnWriteArrayList<>();
 
     /** What this node is, for itself. */
-    private enum Presence {
+    private enum LocalNodeState {
         /** No member yet, or no more. */
         JOINING,
         UP,
         DRAINING,
         DRAINED;
 
-        static Presence of(ClusterView view) {
+        static LocalNodeState of(ClusterView view) {
             return view.isJoined() ? valueOf(view.self().state().name()) : JOINING;
         }
     }
@@ -73,8 +73,8 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        node(registry);
-        master(registry);
+        bindNodeMeters(registry);
+        bindMasterMeters(registry);
         StateGauges.register(
                 registry,
                 "ha.cluster.members",
@@ -93,7 +93,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 state -> StateGauges.of(coordination.status().state() == state));
     }
 
-    private void node(MeterRegistry registry) {
+    private void bindNodeMeters(MeterRegistry registry) {
         StateGauges.register(
                 registry,
                 "ha.node.role",
@@ -108,27 +108,27 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 "1 for the state of this node",
                 Tags.empty(),
                 "state",
-                Presence.values(),
-                state -> StateGauges.of(Presence.of(cluster.view()) == state));
+                LocalNodeState.values(),
+                state -> StateGauges.of(LocalNodeState.of(cluster.view()) == state));
     }
 
     private Role role() {
         return election.mastership().isHeld() ? Role.MASTER : Role.WORKER;
     }
 
-    private void master(MeterRegistry registry) {
+    private void bindMasterMeters(MeterRegistry registry) {
         Gauge.builder("ha.cluster.epoch", cluster, state -> state.view().lastEpoch())
                 .description("Epoch of the last known master; 0 before the first")
                 .register(registry);
         FunctionCounter.builder("ha.cluster.master.changes", masterChanges, LongAdder::sum)
                 .description("Changes of master that this node has seen")
                 .register(registry);
-        seconds(
+        registerTimeGauge(
                 registry,
                 "ha.cluster.master.absent",
                 "For how long no master has been known; 0 while there is one",
                 () -> absentFor(cluster.view()));
-        seconds(
+        registerTimeGauge(
                 registry,
                 "ha.cluster.master.gap",
                 "The last change of master: from the last sign of life of the former one to the new one",
@@ -136,7 +136,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         absences.add(Timer.builder("ha.cluster.master.absences")
                 .description("Times without a known master that are over")
                 .register(registry));
-        seconds(
+        registerTimeGauge(
                 registry,
                 "ha.lease.left",
                 "How long this node certainly stays master if nothing renews its lease",
@@ -144,7 +144,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
     }
 
     /** @param value asked at every scrape; null where there is none */
-    private static void seconds(
+    private static void registerTimeGauge(
             MeterRegistry registry, String name, String description, Supplier<@Nullable Duration> value) {
         TimeGauge.builder(name, value, TimeUnit.SECONDS, asked -> {
                     Duration duration = asked.get();

@@ -29,8 +29,8 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
     private final TaskManager manager;
     private final Supplier<MeterRegistry> registry;
-    private final ThreadPoolExecutor asking;
-    private final DurableFigures figures;
+    private final ThreadPoolExecutor refreshExecutor;
+    private final TaskCountsRefresher refresher;
     private volatile @Nullable Counter reassigned;
     private volatile boolean running;
 
@@ -38,9 +38,9 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration keep) {
         this.manager = manager;
         this.registry = registry;
-        this.asking = DaemonThreads.newSerialExecutor("ha-metrics-");
-        this.figures = new DurableFigures(
-                () -> manager.operatorReads().run("metrics", manager::counts), keep, asking, System::nanoTime);
+        this.refreshExecutor = DaemonThreads.newSerialExecutor("ha-metrics-");
+        this.refresher = new TaskCountsRefresher(
+                () -> manager.operatorReads().run("metrics", manager::counts), keep, refreshExecutor, System::nanoTime);
     }
 
     @Override
@@ -67,20 +67,20 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
                 Tags.empty(),
                 "state",
                 TaskState.values(),
-                state -> figure(counts -> counts.byState().get(state)));
+                state -> gaugeValue(counts -> counts.byState().get(state)));
         TimeGauge.builder(
                         "ha.durable.oldest.due",
-                        () -> figure(counts -> {
+                        () -> gaugeValue(counts -> {
                             Duration due = counts.oldestDue();
                             return due == null ? 0 : due.toMillis() / 1e3;
                         }),
                         TimeUnit.SECONDS)
                 .description("For how long the durable task has been due that waits longest; 0 when none waits")
                 .register(meters);
-        Gauge.builder("ha.durable.unreadable", () -> figure(TaskCounts::unreadable))
+        Gauge.builder("ha.durable.unreadable", () -> gaugeValue(TaskCounts::unreadable))
                 .description("Records in the store that cannot be read and were set aside")
                 .register(meters);
-        TimeGauge.builder("ha.durable.age", () -> figures.age().toNanos() / 1e9, TimeUnit.SECONDS)
+        TimeGauge.builder("ha.durable.age", () -> refresher.age().toNanos() / 1e9, TimeUnit.SECONDS)
                 .description("How old the figures of the store are")
                 .register(meters);
         FunctionCounter.builder("ha.durable.superseded", manager, TaskManager::supersededOutcomes)
@@ -91,8 +91,9 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
                 .register(meters);
     }
 
-    private double figure(Function<TaskCounts, ? extends Number> figure) {
-        return figures.counts()
+    private double gaugeValue(Function<TaskCounts, ? extends Number> figure) {
+        return refresher
+                .counts()
                 .map(counts -> figure.apply(counts).doubleValue())
                 .orElse(Double.NaN);
     }
@@ -118,6 +119,6 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
     @Override
     public void close() {
-        asking.shutdownNow();
+        refreshExecutor.shutdownNow();
     }
 }

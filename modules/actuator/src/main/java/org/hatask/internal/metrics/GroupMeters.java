@@ -61,7 +61,7 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
     }
 
     private void bind(String group, LongAdder counted, MeterRegistry registry) {
-        Gauge.builder("ha.group.partitions", () -> led(group))
+        Gauge.builder("ha.group.partitions", () -> countOwnedPartitions(group))
                 .description("Partitions of a group that this node leads while its lease certainly holds")
                 .tag("group", group)
                 .register(registry);
@@ -71,7 +71,7 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
                 .register(registry);
     }
 
-    private long led(String group) {
+    private long countOwnedPartitions(String group) {
         int partitions =
                 view.get().assignment().groups().getOrDefault(group, List.of()).size();
         return IntStream.range(0, partitions)

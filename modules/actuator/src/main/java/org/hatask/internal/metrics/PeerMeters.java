@@ -33,10 +33,10 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     private final NodeHealthGate fitness;
     private final Supplier<List<LinkInfo>> links;
     private final List<MeterRegistry> registries = new ArrayList<>();
-    private final Map<String, Peer> peers = new HashMap<>();
+    private final Map<String, NodeMeters> peers = new HashMap<>();
 
     /** The meters of one node. */
-    private record Peer(Map<MeterRegistry, List<Meter>> meters, List<Timer> roundTrips) {}
+    private record NodeMeters(Map<MeterRegistry, List<Meter>> meters, List<Timer> roundTrips) {}
 
     /**
      * @param view the cluster as it is now
@@ -53,16 +53,16 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     public synchronized void bindTo(MeterRegistry registry) {
         registries.add(registry);
         peers.forEach((id, peer) -> bind(id, peer, registry));
-        followMembers();
+        syncWithMembers();
     }
 
     @Override
     public synchronized void viewChanged(ClusterView before, ClusterView after) {
-        followMembers();
+        syncWithMembers();
     }
 
     /** By the picture of this moment, as the one that a listener is told of may be older. */
-    private void followMembers() {
+    private void syncWithMembers() {
         Set<String> ids = view.get().members().stream().map(Node::id).collect(Collectors.toSet());
         peers.entrySet().removeIf(entry -> {
             boolean gone = !ids.contains(entry.getKey());
@@ -73,14 +73,14 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
         });
         for (String id : ids) {
             if (!peers.containsKey(id)) {
-                Peer peer = new Peer(new HashMap<>(), new ArrayList<>());
+                NodeMeters peer = new NodeMeters(new HashMap<>(), new ArrayList<>());
                 peers.put(id, peer);
                 registries.forEach(registry -> bind(id, peer, registry));
             }
         }
     }
 
-    private void bind(String id, Peer peer, MeterRegistry registry) {
+    private void bind(String id, NodeMeters peer, MeterRegistry registry) {
         Tags peerTag = Tags.of("peer", id);
         List<Meter> meters = new ArrayList<>(StateGauges.register(
                 registry,
@@ -125,7 +125,7 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
 
     @Override
     public synchronized void onRoundTrip(String nodeId, String incarnation, Duration roundTrip) {
-        Peer peer = peers.get(nodeId);
+        NodeMeters peer = peers.get(nodeId);
         if (peer != null) {
             peer.roundTrips().forEach(timer -> timer.record(roundTrip));
         }

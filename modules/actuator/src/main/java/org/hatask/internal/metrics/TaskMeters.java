@@ -48,12 +48,12 @@ final class TaskMeters {
 
     private final Supplier<MeterRegistry> registry;
     private final Tags tags;
-    private final Slots<Timer> calls = new Slots<>(ENDINGS.length, this::newCalls);
-    private final Slots<Timer> attempts = new Slots<>(2 * KINDS.length, this::newAttempts);
-    private final Slots<Timer> executions = new Slots<>(ORIGINS.length * KINDS.length, this::newExecutions);
-    private final Slots<Counter> retries = new Slots<>(RETRY_REASONS.length, this::newRetries);
-    private final Slots<Counter> notTaken = new Slots<>(REFUSALS.length + 1, this::newNotTaken);
-    private final Slots<Counter> repeated = new Slots<>(1, this::newRepeated);
+    private final LazyMeters<Timer> calls = new LazyMeters<>(ENDINGS.length, this::newCalls);
+    private final LazyMeters<Timer> attempts = new LazyMeters<>(2 * KINDS.length, this::newAttempts);
+    private final LazyMeters<Timer> executions = new LazyMeters<>(ORIGINS.length * KINDS.length, this::newExecutions);
+    private final LazyMeters<Counter> retries = new LazyMeters<>(RETRY_REASONS.length, this::newRetries);
+    private final LazyMeters<Counter> notTaken = new LazyMeters<>(REFUSALS.length + 1, this::newRefusals);
+    private final LazyMeters<Counter> repeated = new LazyMeters<>(1, this::newRepeated);
 
     /** Why a call was executed again: what became of the attempt before. */
     enum RetryReason {
@@ -67,19 +67,19 @@ final class TaskMeters {
         this.tags = Tags.of("task", task, "role", role);
     }
 
-    void called(CallResult ending, long nanos) {
+    void recordCall(CallResult ending, long nanos) {
         record(calls.get(ending.ordinal()), nanos);
     }
 
-    void attempted(Outcome.OutcomeKind kind, boolean here, long nanos) {
+    void recordAttempt(Outcome.OutcomeKind kind, boolean here, long nanos) {
         record(attempts.get(2 * kind.ordinal() + (here ? 1 : 0)), nanos);
     }
 
-    void executed(Outcome.OutcomeKind kind, AttemptOrigin origin, long nanos) {
+    void recordExecution(Outcome.OutcomeKind kind, AttemptOrigin origin, long nanos) {
         record(executions.get(ORIGINS.length * kind.ordinal() + origin.ordinal()), nanos);
     }
 
-    void retried(RetryReason reason) {
+    void recordRetry(RetryReason reason) {
         increment(retries.get(reason.ordinal()));
     }
 
@@ -147,7 +147,7 @@ final class TaskMeters {
                 Tags.of("reason", StateGauges.tag(RETRY_REASONS[reason])));
     }
 
-    private Counter newNotTaken(int index) {
+    private Counter newRefusals(int index) {
         return counter(
                 "ha.task.refusals",
                 "Attempts that a node did not begin, so that they went to another one or waited",
@@ -169,32 +169,32 @@ final class TaskMeters {
     }
 
     /** Meters by index, made one by one. */
-    private static final class Slots<M> {
+    private static final class LazyMeters<M> {
 
-        private final AtomicReferenceArray<@Nullable M> made;
-        private final IntFunction<M> maker;
-        private volatile boolean troubled;
+        private final AtomicReferenceArray<@Nullable M> meters;
+        private final IntFunction<M> factory;
+        private volatile boolean warned;
 
-        Slots(int size, IntFunction<M> maker) {
-            this.made = new AtomicReferenceArray<>(size);
-            this.maker = maker;
+        LazyMeters(int size, IntFunction<M> maker) {
+            this.meters = new AtomicReferenceArray<>(size);
+            this.factory = maker;
         }
 
         /** Null when it cannot be made: what is measured must not suffer from it. */
         @Nullable
         M get(int index) {
-            M known = made.get(index);
-            return known != null ? known : make(index);
+            M known = meters.get(index);
+            return known != null ? known : create(index);
         }
 
-        private @Nullable M make(int index) {
+        private @Nullable M create(int index) {
             try {
-                M fresh = maker.apply(index);
-                made.set(index, fresh);
+                M fresh = factory.apply(index);
+                meters.set(index, fresh);
                 return fresh;
             } catch (RuntimeException e) {
-                if (!troubled) {
-                    troubled = true;
+                if (!warned) {
+                    warned = true;
                     log.warn("A meter of a task cannot be made and counts nothing, which is tried again", e);
                 }
                 return null;

@@ -36,7 +36,7 @@ public final class TaskTimers implements TaskObserver {
         if (attempt.number() > 1) {
             meters.repeated();
         }
-        return (outcome, tookNanos) -> meters.executed(outcome.kind(), origin, tookNanos);
+        return (outcome, tookNanos) -> meters.recordExecution(outcome.kind(), origin, tookNanos);
     }
 
     private TaskMeters meters(TaskDefinition task) {
@@ -63,11 +63,11 @@ public final class TaskTimers implements TaskObserver {
             if (attempt.number() > lastNumber) {
                 lastNumber = attempt.number();
                 if (retryReason != null) {
-                    meters.retried(retryReason);
+                    meters.recordRetry(retryReason);
                 }
             }
             return (outcome, tookNanos) -> {
-                meters.attempted(outcome.kind(), here, tookNanos);
+                meters.recordAttempt(outcome.kind(), here, tookNanos);
                 if (outcome instanceof Outcome.Refused refused) {
                     meters.notTaken(refused.refusal());
                 } else if (outcome instanceof Outcome.NotSent) {
@@ -83,7 +83,7 @@ public final class TaskTimers implements TaskObserver {
 
         @Override
         public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
-            meters.called(ending, tookNanos);
+            meters.recordCall(ending, tookNanos);
         }
     }
 }

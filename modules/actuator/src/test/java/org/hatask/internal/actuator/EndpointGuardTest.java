@@ -3,8 +3,8 @@ package org.hatask.internal.actuator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
-import org.hatask.internal.actuator.EndpointGuard.Answer;
-import org.hatask.internal.actuator.EndpointGuard.Request;
+import org.hatask.internal.actuator.EndpointGuard.AccessDecision;
+import org.hatask.internal.actuator.EndpointGuard.EndpointRequest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,12 +15,12 @@ class EndpointGuardTest {
     private final EndpointGuard development = new EndpointGuard(true, Stream.empty());
     private final EndpointGuard production = new EndpointGuard(false, Stream.of("Node1.acme.example"));
 
-    private static Request reading(String receivedAt, String host, String... headers) {
-        return new Request(false, false, receivedAt, host, Stream.of(headers));
+    private static EndpointRequest reading(String receivedAt, String host, String... headers) {
+        return new EndpointRequest(false, false, receivedAt, host, Stream.of(headers));
     }
 
-    private static Request order(boolean loggedIn, String host) {
-        return new Request(true, loggedIn, "10.0.0.1", host, Stream.empty());
+    private static EndpointRequest order(boolean loggedIn, String host) {
+        return new EndpointRequest(true, loggedIn, "10.0.0.1", host, Stream.empty());
     }
 
     @ParameterizedTest
@@ -35,30 +35,30 @@ class EndpointGuardTest {
         "127.0.0.1, 127.0.0.1.evil.example, NOT_FOUND",
         ", localhost, NOT_FOUND"
     })
-    void withTheDevelopmentServerOnlyThisMachineFindsIt(String receivedAt, String host, Answer answer) {
-        assertThat(development.answer(reading(receivedAt, host, "Accept"))).isEqualTo(answer);
+    void withTheDevelopmentServerOnlyThisMachineFindsIt(String receivedAt, String host, AccessDecision answer) {
+        assertThat(development.decide(reading(receivedAt, host, "Accept"))).isEqualTo(answer);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"X-Forwarded-For", "x-forwarded-host", "Forwarded", "Via"})
     void whatAProxyOnThisMachinePassesOnIsNotFromThisMachine(String header) {
-        assertThat(development.answer(reading("127.0.0.1", "localhost", "Accept", header)))
-                .isEqualTo(Answer.NOT_FOUND);
+        assertThat(development.decide(reading("127.0.0.1", "localhost", "Accept", header)))
+                .isEqualTo(AccessDecision.NOT_FOUND);
     }
 
     @Test
     void aPageUnderANameOfItsOwnGivesNoOrdersWhereNobodyLogsIn() {
-        assertThat(production.answer(order(false, "evil.example:8080"))).isEqualTo(Answer.FORBIDDEN);
-        assertThat(production.answer(order(false, null))).isEqualTo(Answer.FORBIDDEN);
+        assertThat(production.decide(order(false, "evil.example:8080"))).isEqualTo(AccessDecision.FORBIDDEN);
+        assertThat(production.decide(order(false, null))).isEqualTo(AccessDecision.FORBIDDEN);
         for (String host : new String[] {"10.0.0.1:8080", "localhost:8080", "node1.ACME.example"}) {
-            assertThat(production.answer(order(false, host))).as(host).isEqualTo(Answer.ITS_OWN);
+            assertThat(production.decide(order(false, host))).as(host).isEqualTo(AccessDecision.ALLOW);
         }
     }
 
     @Test
     void whoIsLoggedInOrOnlyReadsMayComeByAnyName() {
-        assertThat(production.answer(order(true, "public.example"))).isEqualTo(Answer.ITS_OWN);
-        assertThat(production.answer(reading("10.0.0.1", "public.example", "X-Forwarded-For")))
-                .isEqualTo(Answer.ITS_OWN);
+        assertThat(production.decide(order(true, "public.example"))).isEqualTo(AccessDecision.ALLOW);
+        assertThat(production.decide(reading("10.0.0.1", "public.example", "X-Forwarded-For")))
+                .isEqualTo(AccessDecision.ALLOW);
     }
 }

@@ -43,7 +43,7 @@ class GroupReporterTest {
                 .withDrained(Map.of("accounts", Set.of("n3"))));
         return new GroupReporter(
                 cluster.view(),
-                List.of(new HaReport.Departed("n3", "c", NOON.plusSeconds(3), HaReport.Departure.VANISHED)));
+                List.of(new HaReport.DepartedNode("n3", "c", NOON.plusSeconds(3), HaReport.Departure.VANISHED)));
     }
 
     @Test
@@ -55,7 +55,7 @@ class GroupReporterTest {
                 new PartitionState(N1, 1, null, "promote of n1 by olga"));
 
         assertThat(reporter.groups())
-                .containsExactly(new HaReport.Group(
+                .containsExactly(new HaReport.GroupInfo(
                         "accounts",
                         4,
                         List.of(
@@ -75,14 +75,14 @@ class GroupReporterTest {
                 reporter(new PartitionState(GONE, 1, null, null), new PartitionState(null, 2, null, null));
 
         assertThat(reporter.groups())
-                .containsExactly(new HaReport.Group(
+                .containsExactly(new HaReport.GroupInfo(
                         "accounts", 2, List.of(), new MasterlessPartitions(2, NOON.plusSeconds(2)), Set.of("n3")));
     }
 
     @Test
     void aSentenceNamesAFewGroups() {
-        assertThat(GroupReporter.named(Map.of("imports", 1))).isEqualTo("imports");
-        assertThat(GroupReporter.named(Map.of("a", 2, "b", 2, "c", 2, "d", 2, "e", 2, "f", 2, "g", 2)))
+        assertThat(GroupReporter.formatGroups(Map.of("imports", 1))).isEqualTo("imports");
+        assertThat(GroupReporter.formatGroups(Map.of("a", 2, "b", 2, "c", 2, "d", 2, "e", 2, "f", 2, "g", 2)))
                 .endsWith(" (2) and 2 more");
     }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.hatask.internal.actuator.HaReport.ClusterStatus;
 import org.hatask.internal.actuator.HaReport.Concern;
-import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
-import org.hatask.internal.actuator.HaReport.Status;
-import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.actuator.HaReport.StatusLevel;
+import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -17,22 +17,22 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @ExtendWith(OutputCaptureExtension.class)
 class OutageLogTest {
 
-    private static final Status WELL =
-            new Status(Level.OK, null, "All tasks can run", Map.of(Work.MASTER, true), List.of());
-    private static final Status OUTAGE = new Status(
-            Level.OUTAGE,
+    private static final ClusterStatus WELL =
+            new ClusterStatus(StatusLevel.OK, null, "All tasks can run", Map.of(TaskCategory.MASTER, true), List.of());
+    private static final ClusterStatus OUTAGE = new ClusterStatus(
+            StatusLevel.OUTAGE,
             null,
             "MASTER tasks cannot run",
-            Map.of(Work.MASTER, false),
+            Map.of(TaskCategory.MASTER, false),
             List.of(new Concern(
                     Severity.CRITICAL, "n3", "is master and cannot be reached", null, "Promote n2", "no-master")));
 
-    private Status status = OUTAGE;
+    private ClusterStatus status = OUTAGE;
     private final OutageLog log = new OutageLog(() -> status);
 
     private void look(int times) {
         for (int i = 0; i < times; i++) {
-            log.look();
+            log.check();
         }
     }
 
@@ -61,8 +61,12 @@ class OutageLogTest {
 
     @Test
     void eachKindOfTasksHasItsOwnAllClear(CapturedOutput output) {
-        status = new Status(
-                Level.OUTAGE, null, "No task can run", Map.of(Work.MASTER, false, Work.WORKER, false), List.of());
+        status = new ClusterStatus(
+                StatusLevel.OUTAGE,
+                null,
+                "No task can run",
+                Map.of(TaskCategory.MASTER, false, TaskCategory.WORKER, false),
+                List.of());
         look(3);
         status = OUTAGE;
         look(1);

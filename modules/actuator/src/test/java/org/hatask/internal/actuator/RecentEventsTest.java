@@ -112,7 +112,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .containsExactly(new HaReport.Departed("n2", "b", NOON, HaReport.Departure.VANISHED));
+                .containsExactly(new HaReport.DepartedNode("n2", "b", NOON, HaReport.Departure.VANISHED));
     }
 
     @Test
@@ -121,7 +121,9 @@ class RecentEventsTest {
         health(n2, Status.UNREACHABLE, Status.UP, "it is well");
         members(n1);
 
-        assertThat(events.departed()).extracting(HaReport.Departed::how).containsExactly(HaReport.Departure.UNKNOWN);
+        assertThat(events.departed())
+                .extracting(HaReport.DepartedNode::how)
+                .containsExactly(HaReport.Departure.UNKNOWN);
     }
 
     @Test
@@ -129,7 +131,9 @@ class RecentEventsTest {
         leaving.add("b");
         members(n1);
 
-        assertThat(events.departed()).extracting(HaReport.Departed::how).containsExactly(HaReport.Departure.IN_ORDER);
+        assertThat(events.departed())
+                .extracting(HaReport.DepartedNode::how)
+                .containsExactly(HaReport.Departure.IN_ORDER);
     }
 
     @Test
@@ -137,7 +141,9 @@ class RecentEventsTest {
         assign(1, List.of(), List.of(new PartitionState(new Leader("n2", "b", 1), 1, null, null)));
         members(n1);
 
-        assertThat(events.departed()).extracting(HaReport.Departed::how).containsExactly(HaReport.Departure.VANISHED);
+        assertThat(events.departed())
+                .extracting(HaReport.DepartedNode::how)
+                .containsExactly(HaReport.Departure.VANISHED);
     }
 
     @Test
@@ -146,7 +152,9 @@ class RecentEventsTest {
         cluster.setMaster(null);
         members(n1);
 
-        assertThat(events.departed()).extracting(HaReport.Departed::how).containsExactly(HaReport.Departure.VANISHED);
+        assertThat(events.departed())
+                .extracting(HaReport.DepartedNode::how)
+                .containsExactly(HaReport.Departure.VANISHED);
     }
 
     @Test
@@ -180,7 +188,7 @@ class RecentEventsTest {
         for (int i = 0; i < 200; i++) {
             health(n2, Status.UP, Status.SICK, "reason " + i);
         }
-        assertThat(events.events()).hasSize(RecentEvents.MOST).first().satisfies(event -> assertThat(event.text())
+        assertThat(events.events()).hasSize(RecentEvents.MAX_EVENTS).first().satisfies(event -> assertThat(event.text())
                 .contains("reason 100"));
     }
 }

@@ -39,7 +39,7 @@ class StatisticsPollerTest {
     void eachNodeIsAskedOnceASecondHoweverOftenSomebodyLooks() {
         for (int look = 0; look < 15; look++) {
             assertThat(new ClusterStatistics(poller.poll(SIXTY)).totals())
-                    .isEqualTo(new HaReport.Totals(420, 90, 60, 0, 240, 120));
+                    .isEqualTo(new HaReport.CallTotals(420, 90, 60, 0, 240, 120));
             now += Duration.ofMillis(100).toNanos();
         }
 

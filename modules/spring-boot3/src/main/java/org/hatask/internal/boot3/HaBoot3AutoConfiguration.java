@@ -29,7 +29,7 @@ public class HaBoot3AutoConfiguration {
         @Nullable
         EmbeddedServer haEmbeddedServer(ApplicationContext context) {
             return context instanceof WebServerApplicationContext web
-                    ? () -> EmbeddedServer.Listening.of(web.getWebServer())
+                    ? () -> EmbeddedServer.RunningServer.of(web.getWebServer())
                     : null;
         }
     }
@@ -45,7 +45,7 @@ public class HaBoot3AutoConfiguration {
             return new AbstractHealthIndicator("HA health check failed") {
                 @Override
                 protected void doHealthCheck(Health.Builder builder) {
-                    HaHealth.Report report = ha.report();
+                    HaHealth.HealthResult report = ha.report();
                     builder.status(new Status(report.status())).withDetails(report.details());
                 }
             };

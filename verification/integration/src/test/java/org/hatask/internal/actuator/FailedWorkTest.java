@@ -124,8 +124,8 @@ class FailedWorkTest {
     }
 
     private int order(String action, String id, String task) {
-        return new DurableDesk(node("n2").getBean(TaskManager.class))
-                .order("alice", action, id, task, null)
+        return new DurableTaskOperations(node("n2").getBean(TaskManager.class))
+                .command("alice", action, id, task, null)
                 .getStatus();
     }
 

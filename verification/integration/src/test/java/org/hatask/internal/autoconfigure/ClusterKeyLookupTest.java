@@ -54,7 +54,7 @@ class ClusterKeyLookupTest {
                 .run(context -> {
                     ClusterKeys keys = ClusterKeyLookup.find(
                             context.getBean(HaProperties.class).security(),
-                            CoordinationServer.place(context.getBean(HaProperties.class)));
+                            CoordinationServer.endpoint(context.getBean(HaProperties.class)));
                     found.addAll(keys.all());
                 });
         assertThat(found).hasSize(1);

@@ -149,7 +149,7 @@ class ClusterKeySettingsTest {
 
         runner.withPropertyValues("ha.security.key=" + old, "ha.security.accepted-keys=" + next + ", " + random(32))
                 .run(context -> {
-                    HaProperties.Security security =
+                    HaProperties.SecurityProperties security =
                             context.getBean(HaProperties.class).security();
                     assertThat(security.keyBytes())
                             .isEqualTo(Base64.getDecoder().decode(old));

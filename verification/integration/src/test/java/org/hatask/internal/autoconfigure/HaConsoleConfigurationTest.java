@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.hatask.internal.console.ConsolePage;
-import org.hatask.internal.console.ConsolePage.ForgeryToken;
+import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration;
 import org.springframework.boot.actuate.autoconfigure.endpoint.web.WebEndpointAutoConfiguration;
@@ -89,7 +89,7 @@ class HaConsoleConfigurationTest {
 
     @Test
     void aTokenIsWrittenSoThatItStaysWithinItsAttribute() {
-        assertThat(new ConsolePage("/actuator/ha", true).html(new ForgeryToken("X-CSRF-TOKEN", "\"><script>")))
+        assertThat(new ConsolePage("/actuator/ha", true).html(new CsrfHeader("X-CSRF-TOKEN", "\"><script>")))
                 .contains("content=\"&quot;&gt;&lt;script&gt;\" data-header=\"X-CSRF-TOKEN\"");
     }
 }

@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.spi.TaskCounts;
 import org.junit.jupiter.api.Test;
 
-class RecentCountsTest {
+class TaskCountsCacheTest {
 
     private final AtomicLong now = new AtomicLong();
     private final AtomicInteger counted = new AtomicInteger();
-    private final RecentCounts counts = new RecentCounts(
+    private final TaskCountsCache counts = new TaskCountsCache(
             () -> {
                 counted.incrementAndGet();
                 now.addAndGet(Duration.ofSeconds(2).toNanos());

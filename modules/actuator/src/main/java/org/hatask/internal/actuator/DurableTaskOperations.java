@@ -36,29 +36,29 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.scheduling.support.CronExpression;
 
 /** Shows durable tasks to operators and does what they order. Arguments and results of tasks are not shown. */
-public final class DurableDesk {
+public final class DurableTaskOperations {
 
-    private static final Logger log = LoggerFactory.getLogger(DurableDesk.class);
-    private static final int PAGE = 50;
+    private static final Logger log = LoggerFactory.getLogger(DurableTaskOperations.class);
+    private static final int DEFAULT_PAGE_SIZE = 50;
 
     /** Most tasks that one order changes. */
-    private static final int MOST_CHANGED = 1000;
+    private static final int MAX_TASKS_PER_COMMAND = 1000;
 
-    private static final int MOST_SHOWN = 200;
+    private static final int MAX_LOGGED_LENGTH = 200;
 
     private static final Set<TaskState> RETRIABLE = EnumSet.of(TaskState.FAILED, TaskState.PARKED);
     private static final Set<TaskState> CANCELLABLE = EnumSet.copyOf(
             Stream.of(TaskState.values()).filter(state -> !state.isFinal()).toList());
 
     private final TaskManager manager;
-    private final RecentCounts counts;
+    private final TaskCountsCache counts;
 
     /** Separate from the queue for reads, so that polling clients cannot lock out a command. */
     private final RequestQueue bulkCommands = new RequestQueue();
 
-    public DurableDesk(TaskManager manager) {
+    public DurableTaskOperations(TaskManager manager) {
         this.manager = manager;
-        this.counts = new RecentCounts(manager::counts, System::nanoTime);
+        this.counts = new TaskCountsCache(manager::counts, System::nanoTime);
     }
 
     /**
@@ -77,7 +77,7 @@ public final class DurableDesk {
      * @param next what to give as {@code after} for the next page; null on the last one
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    public record Overview(
+    public record DurableOverview(
             Map<TaskState, Long> counts,
             Map<String, Map<TaskState, Long>> byTask,
             int countCap,
@@ -87,12 +87,12 @@ public final class DurableDesk {
             List<TaskFailures> failures,
             long unreadable,
             long superseded,
-            List<Entry> tasks,
+            List<DurableTaskInfo> tasks,
             @Nullable String next) {}
 
     /** One task, without what it works on. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    public record Entry(
+    public record DurableTaskInfo(
             String id,
             String task,
             TaskState state,
@@ -111,8 +111,8 @@ public final class DurableDesk {
 
     /** One task with its attempts. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    public record Detail(
-            Entry task,
+    public record DurableTaskDetail(
+            DurableTaskInfo task,
             String signature,
             int nodeDeaths,
             boolean cancelRequested,
@@ -128,38 +128,38 @@ public final class DurableDesk {
      * @param more whether there may be others, so that it should be given again; null where {@code changed} is
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    public record Answer(
+    public record CommandResponse(
             String message,
-            @Nullable Entry task,
+            @Nullable DurableTaskInfo task,
             @Nullable Integer changed,
             @Nullable Boolean more) {
 
-        Answer(String message, @Nullable Entry task) {
+        CommandResponse(String message, @Nullable DurableTaskInfo task) {
             this(message, task, null, null);
         }
     }
 
     /**
      * @param state names of states, divided by commas; null for all
-     * @param limit null for {@value #PAGE}
+     * @param limit null for {@value #DEFAULT_PAGE_SIZE}
      */
     @Nullable
     Object overview(@Nullable String task, @Nullable String state, @Nullable String after, @Nullable Integer limit) {
         if (!manager.isRunning()) {
-            return answer(404, manager.notRunningReason());
+            return errorResponse(404, manager.notRunningReason());
         }
         TaskQuery query;
         try {
             TaskQuery.Position position =
                     after == null || after.isBlank() ? null : TaskQuery.Position.parse(after.strip());
-            query = new TaskQuery(task, states(state), position, limit == null ? PAGE : limit);
+            query = new TaskQuery(task, states(state), position, limit == null ? DEFAULT_PAGE_SIZE : limit);
         } catch (IllegalArgumentException e) {
-            return answer(400, String.valueOf(e.getMessage()));
+            return errorResponse(400, String.valueOf(e.getMessage()));
         }
         return read(query, () -> {
             List<TaskRecord> page = manager.list(query);
             TaskCounts now = counts.get();
-            return new Overview(
+            return new DurableOverview(
                     now.byState(),
                     now.byTask(),
                     TaskCounts.CAP,
@@ -169,7 +169,7 @@ public final class DurableDesk {
                     manager.failures(),
                     now.unreadable(),
                     manager.supersededOutcomes(),
-                    page.stream().map(DurableDesk::entry).toList(),
+                    page.stream().map(DurableTaskOperations::toInfo).toList(),
                     page.size() < query.atMost()
                             ? null
                             : TaskQuery.Position.of(page.get(page.size() - 1)).toString());
@@ -194,40 +194,39 @@ public final class DurableDesk {
     @Nullable
     Object detail(String id) {
         return manager.isRunning()
-                ? read(
-                        List.of("detail", id),
-                        () -> manager.summary(id).map(DurableDesk::detail).orElse(null))
-                : answer(404, manager.notRunningReason());
+                ? read(List.of("detail", id), () -> manager.summary(id)
+                        .map(DurableTaskOperations::detail)
+                        .orElse(null))
+                : errorResponse(404, manager.notRunningReason());
     }
 
     /**
      * Carries out an order: answered with 200 when it is done, 400 when it cannot be understood, 404 when there is no such task or name,
      * 409 when the task's state does not allow it, and 503 when the store does not answer.
      */
-    WebEndpointResponse<Object> order(
+    WebEndpointResponse<Object> command(
             String by, @Nullable String action, @Nullable String id, @Nullable String task, @Nullable String state) {
         // A scheduled run can fail on a node that has no task store.
         if ("dismiss".equalsIgnoreCase(action) && id == null && state == null && task != null && !task.isBlank()) {
-            return response(
-                    whenTheStoreAnswers(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
+            return response(mapStoreErrors(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
         }
         if (!manager.isRunning()) {
-            return answer(404, manager.notRunningReason());
+            return errorResponse(404, manager.notRunningReason());
         }
         String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
         return switch (what) {
             case "cancel", "retry" -> change(by, what, id, task, state);
             case "dismiss" ->
                 id == null || id.isBlank() || task != null || state != null
-                        ? answer(
+                        ? errorResponse(
                                 400,
                                 "Give either 'id', to dismiss the failure of one task, or 'task', to dismiss all of this name.")
-                        : response(whenTheStoreAnswers(() -> dismiss(by, id.strip())));
+                        : response(mapStoreErrors(() -> dismiss(by, id.strip())));
             case "pause", "resume" ->
                 task == null || task.isBlank()
-                        ? answer(400, "'task' must be the name of the task to " + what + ".")
-                        : response(whenTheStoreAnswers(() -> hold(by, what, task.strip())));
-            default -> answer(400, "'action' must be one of cancel, retry, dismiss, pause, resume.");
+                        ? errorResponse(400, "'task' must be the name of the task to " + what + ".")
+                        : response(mapStoreErrors(() -> pauseOrResume(by, what, task.strip())));
+            default -> errorResponse(400, "'action' must be one of cancel, retry, dismiss, pause, resume.");
         };
     }
 
@@ -236,7 +235,7 @@ public final class DurableDesk {
      *
      * @param schedule as it is now
      */
-    public record ScheduleAnswer(String message, HaSchedule schedule) {}
+    public record ScheduleResponse(String message, HaSchedule schedule) {}
 
     /**
      * The schedules of the cluster, with the next and the last run of each, and names of the tasks that are paused.
@@ -246,18 +245,18 @@ public final class DurableDesk {
     @Nullable
     Object schedules(@Nullable Integer limit) {
         if (limit != null && limit < 1) {
-            return answer(400, "'limit' must be at least 1.");
+            return errorResponse(400, "'limit' must be at least 1.");
         }
         int atMost = limit == null ? TaskQuery.MAX : Math.min(limit, TaskQuery.MAX);
         return manager.isRunning()
                 ? read(
                         List.of("schedules", atMost),
                         () -> Map.of("schedules", manager.schedules().list(atMost), "paused", manager.paused()))
-                : answer(404, manager.notRunningReason());
+                : errorResponse(404, manager.notRunningReason());
     }
 
-    /** An order about a schedule; answered as {@link #order}. */
-    WebEndpointResponse<Object> orderSchedule(
+    /** An order about a schedule; answered as {@link #command}. */
+    WebEndpointResponse<Object> scheduleCommand(
             String by,
             @Nullable String action,
             @Nullable String task,
@@ -266,18 +265,18 @@ public final class DurableDesk {
             @Nullable String zone,
             @Nullable String time) {
         if (!manager.isRunning()) {
-            return answer(404, manager.notRunningReason());
+            return errorResponse(404, manager.notRunningReason());
         }
         String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
         if (task == null || task.isBlank()) {
-            return answer(400, "'task' must be the name of the scheduled task.");
+            return errorResponse(400, "'task' must be the name of the scheduled task.");
         }
         String schedule = id == null ? "" : id;
         return switch (what) {
             case "pause", "resume" ->
                 schedule.isEmpty()
-                        ? order(by, what, null, task, null)
-                        : steer(
+                        ? command(by, what, null, task, null)
+                        : updateSchedule(
                                 by,
                                 what + " of " + schedule,
                                 task,
@@ -286,8 +285,8 @@ public final class DurableDesk {
             case "run" -> run(by, task, schedule, time);
             case "dismiss" ->
                 schedule.isEmpty()
-                        ? order(by, what, null, task, null)
-                        : answer(400, "Leave out 'id': dismiss applies to all schedules of the task.");
+                        ? command(by, what, null, task, null)
+                        : errorResponse(400, "Leave out 'id': dismiss applies to all schedules of the task.");
             case "change" -> {
                 Timing timing;
                 try {
@@ -297,11 +296,11 @@ public final class DurableDesk {
                             null,
                             null);
                 } catch (IllegalArgumentException | DateTimeException e) {
-                    yield answer(
+                    yield errorResponse(
                             400,
                             "'cron' must be like 0 30 2 * * *, and 'zone' like Europe/Berlin: " + e.getMessage() + ".");
                 }
-                yield steer(
+                yield updateSchedule(
                         by,
                         what + " to " + timing,
                         task,
@@ -309,13 +308,13 @@ public final class DurableDesk {
                         () -> "It is due by this in the whole cluster, until you order restore.");
             }
             case "restore" ->
-                steer(
+                updateSchedule(
                         by,
                         what,
                         task,
                         () -> manager.schedules().override(task, schedule, null),
                         () -> "It is due as the application says.");
-            default -> answer(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
+            default -> errorResponse(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
         };
     }
 
@@ -324,12 +323,12 @@ public final class DurableDesk {
         try {
             scheduled = time == null ? null : ZonedDateTime.parse(time.strip()).toInstant();
         } catch (DateTimeException e) {
-            return answer(
+            return errorResponse(
                     400,
                     "'time' must be a past time with an offset, such as 2026-03-01T02:00:00Z or 2026-03-01T03:00+01:00.");
         }
         try {
-            return steer(
+            return updateSchedule(
                     by,
                     scheduled == null ? "run" : "run for " + scheduled,
                     task,
@@ -338,30 +337,30 @@ public final class DurableDesk {
                             ? "The task is paused. The run starts after you resume it."
                             : "It runs as soon as a node has a free slot.");
         } catch (IllegalArgumentException e) {
-            return answer(400, String.valueOf(e.getMessage()));
+            return errorResponse(400, String.valueOf(e.getMessage()));
         } catch (IllegalStateException e) {
-            return answer(409, String.valueOf(e.getMessage()));
+            return errorResponse(409, String.valueOf(e.getMessage()));
         }
     }
 
-    private static WebEndpointResponse<Object> steer(
+    private static WebEndpointResponse<Object> updateSchedule(
             String by, String what, String task, Supplier<Optional<HaSchedule>> order, Supplier<String> done) {
-        return response(whenTheStoreAnswers(() -> order.get()
+        return response(mapStoreErrors(() -> order.get()
                 .<Object>map(schedule -> {
-                    log.info("Schedule '{}': {} by order of {}", shown(task), shown(what), shown(by));
-                    return new ScheduleAnswer(done.get(), schedule);
+                    log.info("Schedule '{}': {} by order of {}", sanitize(task), sanitize(what), sanitize(by));
+                    return new ScheduleResponse(done.get(), schedule);
                 })
-                .orElseGet(() -> answer(404, "There is no such schedule."))));
+                .orElseGet(() -> errorResponse(404, "There is no such schedule."))));
     }
 
     private WebEndpointResponse<Object> change(
             String by, String what, @Nullable String id, @Nullable String task, @Nullable String state) {
         if (id != null && task == null && state == null && !id.isBlank()) {
-            return response(whenTheStoreAnswers(() -> change(by, what, id.strip())));
+            return response(mapStoreErrors(() -> change(by, what, id.strip())));
         }
         // An id that is there and empty is a mistake, and must not hit all tasks of the name.
         if (id != null || task == null || task.isBlank()) {
-            return answer(
+            return errorResponse(
                     400,
                     "Give either 'id', the id of the task to " + what + ", or 'task', to " + what
                             + " all of this name, with 'state' only those in one of these states.");
@@ -371,27 +370,27 @@ public final class DurableDesk {
         try {
             states = states(state);
         } catch (IllegalArgumentException e) {
-            return answer(400, String.valueOf(e.getMessage()));
+            return errorResponse(400, String.valueOf(e.getMessage()));
         }
         if (!allowed.containsAll(states)) {
-            return answer(400, "'state' must be one or more of " + allowed + " to " + what + ".");
+            return errorResponse(400, "'state' must be one or more of " + allowed + " to " + what + ".");
         }
-        return response(whenTheStoreAnswers(() -> bulkCommands.run(
+        return response(mapStoreErrors(() -> bulkCommands.run(
                 new Object(), () -> changeAll(by, what, task.strip(), states.isEmpty() ? allowed : states))));
     }
 
     private Object changeAll(String by, String what, String task, Set<TaskState> states) {
         TaskManager.BulkResult result = what.equals("cancel")
-                ? manager.cancelAll(task, states, MOST_CHANGED)
-                : manager.retryAll(task, states, MOST_CHANGED);
+                ? manager.cancelAll(task, states, MAX_TASKS_PER_COMMAND)
+                : manager.retryAll(task, states, MAX_TASKS_PER_COMMAND);
         log.info(
                 "{} durable tasks '{}' that were {}: {} by order of {}",
                 result.changed(),
-                shown(task),
+                sanitize(task),
                 states,
                 what,
-                shown(by));
-        return new Answer(
+                sanitize(by));
+        return new CommandResponse(
                 (what.equals("cancel") ? "Cancelled, or told to stop: " : "To begin anew: ") + result.changed() + "."
                         + (result.more() ? " There may be more: give the order again." : ""),
                 null,
@@ -402,11 +401,11 @@ public final class DurableDesk {
     private Object change(String by, String what, String id) {
         Optional<TaskRecord> before = manager.find(id);
         if (before.isEmpty()) {
-            return answer(404, "There is no task with this id.");
+            return errorResponse(404, "There is no task with this id.");
         }
         Optional<TaskRecord> changed = what.equals("cancel") ? manager.cancel(id) : manager.retry(id);
         if (changed.isEmpty()) {
-            return answer(
+            return errorResponse(
                     409,
                     "The task is "
                             + manager.find(id).orElse(before.get()).state() + ": "
@@ -415,29 +414,29 @@ public final class DurableDesk {
                                     : "only what is FAILED or PARKED can be retried."));
         }
         TaskRecord now = changed.get();
-        log.info("Durable task {}: {} by order of {}", now, what, shown(by));
-        return new Answer(
+        log.info("Durable task {}: {} by order of {}", now, what, sanitize(by));
+        return new CommandResponse(
                 now.cancelRequested()
                         ? "Its attempt on node " + now.view().node() + " is told to stop."
                         : "It is " + now.state() + ".",
-                entry(now));
+                toInfo(now));
     }
 
     private Object dismiss(String by, String id) {
         Optional<TaskRecord> dismissed = manager.dismiss(id);
         if (dismissed.isEmpty()) {
             return manager.summary(id).isEmpty()
-                    ? answer(404, "There is no task with this id.")
-                    : answer(409, "The task has no unresolved failure.");
+                    ? errorResponse(404, "There is no task with this id.")
+                    : errorResponse(409, "The task has no unresolved failure.");
         }
-        log.info("The failure of task {} was dismissed by {}", dismissed.get(), shown(by));
-        return new Answer("The failure is dismissed.", entry(dismissed.get()));
+        log.info("The failure of task {} was dismissed by {}", dismissed.get(), sanitize(by));
+        return new CommandResponse("The failure is dismissed.", toInfo(dismissed.get()));
     }
 
     private Object dismissAll(String by, String task) {
-        TaskManager.BulkResult result = manager.dismissAll(task, MOST_CHANGED);
-        log.info("{} failures of task '{}' were dismissed by {}", result.changed(), shown(task), shown(by));
-        return new Answer(
+        TaskManager.BulkResult result = manager.dismissAll(task, MAX_TASKS_PER_COMMAND);
+        log.info("{} failures of task '{}' were dismissed by {}", result.changed(), sanitize(task), sanitize(by));
+        return new CommandResponse(
                 "Dismissed: " + result.changed() + "."
                         + (result.more() ? " There may be more: repeat the command." : ""),
                 null,
@@ -445,10 +444,10 @@ public final class DurableDesk {
                 result.more());
     }
 
-    private Object hold(String by, String what, String task) {
+    private Object pauseOrResume(String by, String what, String task) {
         if (what.equals("pause")) {
             if (!manager.isKnown(task)) {
-                return answer(
+                return errorResponse(
                         404,
                         "No node has a task '" + task + "', and none of this name waits. Durable tasks are "
                                 + String.join(", ", manager.names()) + ".");
@@ -457,18 +456,18 @@ public final class DurableDesk {
         } else {
             manager.resume(task);
         }
-        log.info("Durable task '{}': {} by order of {}", shown(task), what, shown(by));
+        log.info("Durable task '{}': {} by order of {}", sanitize(task), what, sanitize(by));
         Set<String> paused = manager.paused();
-        return new Answer(paused.isEmpty() ? "Nothing is paused now." : "Paused now: " + paused + ".", null);
+        return new CommandResponse(paused.isEmpty() ? "Nothing is paused now." : "Paused now: " + paused + ".", null);
     }
 
     /** What an order says, so that it cannot begin a line of its own in the log. */
-    private static String shown(String given) {
-        return OneLine.of(given, MOST_SHOWN);
+    private static String sanitize(String given) {
+        return OneLine.of(given, MAX_LOGGED_LENGTH);
     }
 
-    private static Entry entry(TaskRecord task) {
-        return new Entry(
+    private static DurableTaskInfo toInfo(TaskRecord task) {
+        return new DurableTaskInfo(
                 task.id(),
                 task.task(),
                 task.state(),
@@ -486,9 +485,9 @@ public final class DurableDesk {
                 task.failure() == null ? null : task.failure().message());
     }
 
-    private static Detail detail(TaskRecord task) {
-        return new Detail(
-                entry(task),
+    private static DurableTaskDetail detail(TaskRecord task) {
+        return new DurableTaskDetail(
+                toInfo(task),
                 task.signature(),
                 task.nodeDeaths(),
                 task.cancelRequested(),
@@ -498,18 +497,18 @@ public final class DurableDesk {
 
     /** Reads the store when no other request of this node does. Requests with equal keys may share the result. */
     private @Nullable Object read(Object key, Supplier<? extends @Nullable Object> query) {
-        return whenTheStoreAnswers(() -> manager.operatorReads()
+        return mapStoreErrors(() -> manager.operatorReads()
                 .run(key, () -> Optional.<Object>ofNullable(query.get()))
                 .orElse(null));
     }
 
-    private static @Nullable Object whenTheStoreAnswers(Supplier<? extends @Nullable Object> question) {
+    private static @Nullable Object mapStoreErrors(Supplier<? extends @Nullable Object> question) {
         try {
             return question.get();
         } catch (StoreUnavailableException e) {
-            return answer(503, String.valueOf(e.getMessage()));
+            return errorResponse(503, String.valueOf(e.getMessage()));
         } catch (TaskStoreException e) {
-            return answer(500, String.valueOf(e.getMessage()));
+            return errorResponse(500, String.valueOf(e.getMessage()));
         }
     }
 
@@ -520,7 +519,7 @@ public final class DurableDesk {
                 : new WebEndpointResponse<>(answer, 200);
     }
 
-    private static WebEndpointResponse<Object> answer(int status, String message) {
-        return new WebEndpointResponse<>(new Answer(message, null), status);
+    private static WebEndpointResponse<Object> errorResponse(int status, String message) {
+        return new WebEndpointResponse<>(new CommandResponse(message, null), status);
     }
 }

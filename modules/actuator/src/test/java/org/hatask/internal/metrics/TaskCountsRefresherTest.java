@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A scrape costs the store little, and the store costs a scrape little. On a clock that only the test moves. */
-class DurableFiguresTest {
+class TaskCountsRefresherTest {
 
     private static final Duration KEEP = Duration.ofSeconds(10);
 
@@ -28,7 +28,7 @@ class DurableFiguresTest {
     private final AtomicInteger asked = new AtomicInteger();
     private volatile CountDownLatch hanging = new CountDownLatch(0);
     private volatile boolean down;
-    private final DurableFigures figures = new DurableFigures(this::ask, KEEP, this::execute, nanos::get);
+    private final TaskCountsRefresher figures = new TaskCountsRefresher(this::ask, KEEP, this::execute, nanos::get);
 
     /** A store that does not hang answers within a scrape's patience, however busy the machine is. */
     private void execute(Runnable question) {
@@ -70,7 +70,7 @@ class DurableFiguresTest {
 
         pending();
 
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(DurableFigures.PATIENCE);
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(TaskCountsRefresher.MAX_WAIT);
     }
 
     @Test
@@ -103,7 +103,7 @@ class DurableFiguresTest {
 
         // A single patience, and no other question while the first is not answered.
         assertThat(Duration.ofNanos(System.nanoTime() - start))
-                .isBetween(DurableFigures.PATIENCE, Duration.ofSeconds(10));
+                .isBetween(TaskCountsRefresher.MAX_WAIT, Duration.ofSeconds(10));
         await().untilAsserted(() -> assertThat(asked).hasValue(2));
         assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(2));
         hanging.countDown();
@@ -130,7 +130,7 @@ class DurableFiguresTest {
             hanging.countDown();
             awaitAnswer();
         }
-        assertThat(shortest).isLessThan(DurableFigures.PATIENCE);
+        assertThat(shortest).isLessThan(TaskCountsRefresher.MAX_WAIT);
     }
 
     /** One thread asks: when it does something else, it has heard the answer. */
@@ -143,9 +143,9 @@ class DurableFiguresTest {
         pending();
         down = true;
 
-        nanos.addAndGet(KEEP.multipliedBy(DurableFigures.FORGOTTEN_AFTER).toNanos());
+        nanos.addAndGet(KEEP.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR).toNanos());
         assertThat(pending()).isOne();
-        assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(DurableFigures.FORGOTTEN_AFTER));
+        assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR));
         nanos.addAndGet(1);
         assertThat(figures.counts()).isEmpty();
 

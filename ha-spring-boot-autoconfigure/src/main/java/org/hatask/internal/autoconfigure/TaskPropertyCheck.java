@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 
 /** Finds what is written below {@code ha.tasks} and would have no effect, since Spring Boot ignores what it cannot bind. */
-final class TaskSettings {
+final class TaskPropertyCheck {
 
     private static final ConfigurationPropertyName TASKS = ConfigurationPropertyName.of("ha.tasks");
     private static final int NAME = TASKS.getNumberOfElements();
@@ -23,7 +23,7 @@ final class TaskSettings {
             .map(component -> component.getName().toLowerCase(Locale.ROOT))
             .collect(Collectors.toSet());
 
-    private TaskSettings() {}
+    private TaskPropertyCheck() {}
 
     /**
      * @param tasks the names of all tasks

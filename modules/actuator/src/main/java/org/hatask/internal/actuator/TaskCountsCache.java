@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * as it took, so that a twentieth of the time goes into it at the most. Who asks meanwhile waits for the one that is under way. Its
  * monitor guards all.
  */
-final class RecentCounts {
+final class TaskCountsCache {
 
-    private static final int GOOD_FOR = 20;
+    private static final int TTL_FACTOR = 20;
 
     private final Supplier<TaskCounts> store;
     private final LongSupplier nanoTime;
@@ -20,7 +20,7 @@ final class RecentCounts {
     private long lastNanos;
     private long tookNanos;
 
-    RecentCounts(Supplier<TaskCounts> store, LongSupplier nanoTime) {
+    TaskCountsCache(Supplier<TaskCounts> store, LongSupplier nanoTime) {
         this.store = store;
         this.nanoTime = nanoTime;
     }
@@ -28,7 +28,7 @@ final class RecentCounts {
     synchronized TaskCounts get() {
         long begin = nanoTime.getAsLong();
         TaskCounts known = last;
-        if (known != null && begin - lastNanos < GOOD_FOR * tookNanos) {
+        if (known != null && begin - lastNanos < TTL_FACTOR * tookNanos) {
             return known;
         }
         TaskCounts fresh = store.get();

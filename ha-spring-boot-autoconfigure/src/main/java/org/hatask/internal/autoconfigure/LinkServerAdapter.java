@@ -6,20 +6,20 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.WebApplicationContext;
 
 /** How links of other nodes come into this application. Asked when its web server listens. */
-interface LinkDoor {
+interface LinkServerAdapter {
 
     /** Why none can, and what to change, as the end of a sentence; null when they can. */
     @Nullable
-    String whyClosed(EmbeddedServer.Listening server);
+    String unsupportedReason(EmbeddedServer.RunningServer server);
 
     /** The path below which the application answers; empty for the root. */
     String path();
 
     /** Where servlets run. */
-    record OfServlets(WebApplicationContext context) implements LinkDoor {
+    record ServletAdapter(WebApplicationContext context) implements LinkServerAdapter {
 
         @Override
-        public @Nullable String whyClosed(EmbeddedServer.Listening server) {
+        public @Nullable String unsupportedReason(EmbeddedServer.RunningServer server) {
             return servlets().getAttribute(ServerContainer.class.getName()) != null
                     ? null
                     : server.name()
@@ -47,10 +47,10 @@ interface LinkDoor {
      *
      * @param path empty for the root
      */
-    record OfNetty(String path) implements LinkDoor {
+    record NettyAdapter(String path) implements LinkServerAdapter {
 
         @Override
-        public @Nullable String whyClosed(EmbeddedServer.Listening server) {
+        public @Nullable String unsupportedReason(EmbeddedServer.RunningServer server) {
             return server.isNetty()
                     ? null
                     : "WebFlux runs on " + server.name()

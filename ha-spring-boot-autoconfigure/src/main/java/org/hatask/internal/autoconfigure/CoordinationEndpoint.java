@@ -7,11 +7,11 @@ import java.nio.file.Path;
  *
  * @param address of the servers, for people
  * @param isOnThisMachine whether nobody can get there but from this machine, so that all nodes are on it
- * @param isOpen whether whoever gets there may write there, too
+ * @param isUnauthenticated whether whoever gets there may write there, too
  * @param directory of this user, where the nodes of a machine may keep what they share
  */
-record MeetingPlace(String address, boolean isOnThisMachine, boolean isOpen, Path directory) {
+record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isUnauthenticated, Path directory) {
 
     /** Unless there is a better one. */
-    static final Path USUAL_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
+    static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
 }

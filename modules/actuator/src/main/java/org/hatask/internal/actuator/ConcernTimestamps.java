@@ -10,12 +10,12 @@ import org.hatask.internal.actuator.HaReport.Concern;
  * Dates the concerns whose beginning nobody recorded, by when this node first saw them: within seconds, as {@link OutageLog} keeps
  * looking. Its monitor guards all.
  */
-final class FirstSeen {
+final class ConcernTimestamps {
 
     private Map<String, Instant> seen = Map.of();
 
     /** @param concerns all that there are now */
-    synchronized List<Concern> dated(List<Concern> concerns, Instant now) {
+    synchronized List<Concern> addStartTimes(List<Concern> concerns, Instant now) {
         Map<String, Instant> before = seen;
         seen = new HashMap<>();
         return concerns.stream()

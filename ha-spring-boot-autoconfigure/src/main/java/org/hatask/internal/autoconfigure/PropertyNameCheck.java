@@ -18,9 +18,9 @@ import org.springframework.core.env.ConfigurableEnvironment;
 /**
  * Ends the start at a property below {@code ha} that does not exist: a misspelt one would have no effect, and a node would go by a default
  * that nobody chose. So would a switch that is neither true nor false. What is below {@code ha.tasks} is looked at when the tasks are
- * known, see {@link TaskSettings}.
+ * known, see {@link TaskPropertyCheck}.
  */
-final class SettingNames implements ApplicationListener<ApplicationContextInitializedEvent> {
+final class PropertyNameCheck implements ApplicationListener<ApplicationContextInitializedEvent> {
 
     private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
 
@@ -35,7 +35,7 @@ final class SettingNames implements ApplicationListener<ApplicationContextInitia
         UnboundElementsSourceFilter isOfTheApplication = new UnboundElementsSourceFilter();
         ConfigurationPropertySources.get(environment).forEach(source -> {
             if (source instanceof IterableConfigurationPropertySource known && isOfTheApplication.apply(source)) {
-                known.stream().filter(HA::isAncestorOf).forEach(SettingNames::check);
+                known.stream().filter(HA::isAncestorOf).forEach(PropertyNameCheck::check);
             }
         });
         SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
@@ -80,7 +80,8 @@ final class SettingNames implements ApplicationListener<ApplicationContextInitia
                     "The property " + property + " has no effect: HA Task has none of this name.",
                     "Correct or remove it, or give it another prefix if it is your application's. There are: "
                             + String.join(
-                                    ", ", known.stream().map(SettingNames::name).toList())
+                                    ", ",
+                                    known.stream().map(PropertyNameCheck::name).toList())
                             + ".",
                     null);
         }

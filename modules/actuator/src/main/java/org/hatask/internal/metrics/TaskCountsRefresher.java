@@ -17,78 +17,78 @@ import org.jspecify.annotations.Nullable;
  * once, whatever number of gauges wants them, and on a thread of its own. Who wants them waits for the store, but not for long,
  * and not at all while it has not answered the last time, or has failed. Its monitor guards all.
  */
-final class DurableFigures {
+final class TaskCountsRefresher {
 
     /** How long a scrape waits for the store, all its gauges together. */
-    static final Duration PATIENCE = Duration.ofMillis(250);
+    static final Duration MAX_WAIT = Duration.ofMillis(250);
 
     /** Figures that are older than so many times the usual are not shown. */
-    static final int FORGOTTEN_AFTER = 6;
+    static final int EXPIRY_FACTOR = 6;
 
     private final Supplier<TaskCounts> store;
-    private final Duration keep;
-    private final Executor asking;
+    private final Duration refreshInterval;
+    private final Executor executor;
     private final LongSupplier nanoTime;
     private final long createdNanos;
 
     private @Nullable TaskCounts counts;
     private long countsNanos;
-    private boolean asked;
-    private long askedNanos;
-    private boolean underWay;
-    private boolean prompt = true;
+    private boolean everRequested;
+    private long requestedNanos;
+    private boolean refreshing;
+    private boolean lastRefreshSucceeded = true;
 
     /**
      * @param store asked for the figures; may block and fail
      * @param keep how long figures are good
      * @param asking where the store is asked
      */
-    DurableFigures(Supplier<TaskCounts> store, Duration keep, Executor asking, LongSupplier nanoTime) {
+    TaskCountsRefresher(Supplier<TaskCounts> store, Duration keep, Executor asking, LongSupplier nanoTime) {
         this.store = store;
-        this.keep = keep;
-        this.asking = asking;
+        this.refreshInterval = keep;
+        this.executor = asking;
         this.nanoTime = nanoTime;
         this.createdNanos = nanoTime.getAsLong();
     }
 
     /** The figures; empty when there are none, or only very old ones. */
     Optional<TaskCounts> counts() {
-        askWhenOld();
+        refreshIfStale();
         synchronized (this) {
-            long tooOld = keep.multipliedBy(FORGOTTEN_AFTER).toNanos();
+            long tooOld = refreshInterval.multipliedBy(EXPIRY_FACTOR).toNanos();
             return nanoTime.getAsLong() - countsNanos > tooOld ? Optional.empty() : Optional.ofNullable(counts);
         }
     }
 
     /** How old the figures are; since the start when there have been none. */
     Duration age() {
-        askWhenOld();
+        refreshIfStale();
         synchronized (this) {
             return Duration.ofNanos(nanoTime.getAsLong() - (counts == null ? createdNanos : countsNanos));
         }
     }
 
-    private void askWhenOld() {
+    private void refreshIfStale() {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         boolean wait;
         synchronized (this) {
             long now = nanoTime.getAsLong();
-            if (underWay || asked && now - askedNanos < keep.toNanos()) {
+            if (refreshing || everRequested && now - requestedNanos < refreshInterval.toNanos()) {
                 return;
             }
-            asked = true;
-            askedNanos = now;
-            underWay = true;
-            wait = prompt;
+            everRequested = true;
+            requestedNanos = now;
+            refreshing = true;
+            wait = lastRefreshSucceeded;
         }
         try {
-            asking.execute(() -> {
-                ask();
+            executor.execute(() -> {
+                refresh();
                 answer.complete(null);
             });
         } catch (RuntimeException e) {
             // This node is closing.
-            answered(null);
+            finishRefresh(null);
             return;
         }
         if (wait) {
@@ -98,7 +98,7 @@ final class DurableFigures {
 
     private void await(CompletableFuture<Void> answer) {
         try {
-            answer.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            answer.get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             // Nobody waits for it any more; who asks when it has come gets it.
         } catch (InterruptedException e) {
@@ -108,20 +108,20 @@ final class DurableFigures {
         }
     }
 
-    private void ask() {
+    private void refresh() {
         TaskCounts fresh = null;
         try {
             fresh = store.get();
         } catch (RuntimeException e) {
             // Whoever works with the store tells of its troubles.
         } finally {
-            answered(fresh);
+            finishRefresh(fresh);
         }
     }
 
-    private synchronized void answered(@Nullable TaskCounts fresh) {
-        underWay = false;
-        prompt = fresh != null;
+    private synchronized void finishRefresh(@Nullable TaskCounts fresh) {
+        refreshing = false;
+        lastRefreshSucceeded = fresh != null;
         if (fresh != null) {
             counts = fresh;
             countsNanos = nanoTime.getAsLong();

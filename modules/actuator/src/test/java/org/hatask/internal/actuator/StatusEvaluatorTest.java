@@ -13,41 +13,41 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.Role;
-import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
-import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.actuator.HaReport.StatusLevel;
+import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.durable.UnrunnableTasks;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
 
-class ConcernsTest {
+class StatusEvaluatorTest {
 
     private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
     private static final URI ADDRESS = URI.create("http://n1");
     private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", Role.MASTER, "UP", ADDRESS, NOON, 0);
-    private static final HaReport.Health WELL = new HaReport.Health("UP", null, NOON);
-    private static final HaReport.Health LOST = new HaReport.Health("UNREACHABLE", "connection refused", NOON);
+    private static final HaReport.HealthInfo WELL = new HaReport.HealthInfo("UP", null, NOON);
+    private static final HaReport.HealthInfo LOST = new HaReport.HealthInfo("UNREACHABLE", "connection refused", NOON);
 
     private HaReport.MasterInfo master = new HaReport.MasterInfo("n1", "a", 3, NOON, "first master");
     private HaReport.Masterless masterless;
-    private final FirstSeen firstSeen = new FirstSeen();
+    private final ConcernTimestamps firstSeen = new ConcernTimestamps();
     private Instant now = NOON.plusSeconds(60);
     private boolean operated;
     private HaReport.OwnNode self = SELF;
-    private List<HaReport.Group> groups = List.of();
-    private List<HaReport.Departed> departed = List.of();
-    private HaReport.FailureDetection failureDetection = new HaReport.FailureDetection(false, List.of());
+    private List<HaReport.GroupInfo> groups = List.of();
+    private List<HaReport.DepartedNode> departed = List.of();
+    private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
     private String connection = "CONNECTED";
     private String meetingPlace = "zk:2181";
     private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
 
-    private HaReport.Status judge(HaReport.Member... members) {
-        return Concerns.judge(
-                new Concerns.Known(
+    private HaReport.ClusterStatus judge(HaReport.MemberInfo... members) {
+        return StatusEvaluator.evaluate(
+                new StatusEvaluator.StatusInput(
                         now,
                         self,
                         master,
@@ -65,13 +65,13 @@ class ConcernsTest {
                 firstSeen);
     }
 
-    private HaReport.Member member(String id, String incarnation, String state, HaReport.Health health) {
+    private HaReport.MemberInfo member(String id, String incarnation, String state, HaReport.HealthInfo health) {
         return member(id, incarnation, state, health, null);
     }
 
-    private HaReport.Member member(
-            String id, String incarnation, String state, HaReport.Health health, HaReport.Drained drained) {
-        return new HaReport.Member(
+    private HaReport.MemberInfo member(
+            String id, String incarnation, String state, HaReport.HealthInfo health, HaReport.DrainInfo drained) {
+        return new HaReport.MemberInfo(
                 id,
                 incarnation,
                 null,
@@ -94,16 +94,16 @@ class ConcernsTest {
                 null);
     }
 
-    private static List<String> texts(HaReport.Status status, Severity severity) {
+    private static List<String> texts(HaReport.ClusterStatus status, Severity severity) {
         return status.concerns().stream()
                 .filter(concern -> concern.severity() == severity)
                 .map(concern -> (concern.node() == null ? "" : concern.node() + " ") + concern.text())
                 .toList();
     }
 
-    private static void assertOutage(HaReport.Status status, Work work, String text, String advice) {
-        assertThat(status.level()).isEqualTo(Level.OUTAGE);
-        assertThat(status.canRun()).containsEntry(work, false).containsEntry(Work.ANY, true);
+    private static void assertOutage(HaReport.ClusterStatus status, TaskCategory work, String text, String advice) {
+        assertThat(status.level()).isEqualTo(StatusLevel.OUTAGE);
+        assertThat(status.canRun()).containsEntry(work, false).containsEntry(TaskCategory.ANY, true);
         assertThat(texts(status, Severity.CRITICAL)).containsExactly(text);
         assertThat(status.concerns().get(0).advice()).isEqualTo(advice);
     }
@@ -112,23 +112,23 @@ class ConcernsTest {
     void allIsWellWithAMasterAndHealthyMembers() {
         assertThat(judge(
                         member("n1", "a", "UP", WELL),
-                        member("n2", "b", "UP", new HaReport.Health("RAMPING", "back", NOON))))
-                .isEqualTo(new HaReport.Status(
-                        Level.OK,
+                        member("n2", "b", "UP", new HaReport.HealthInfo("RAMPING", "back", NOON))))
+                .isEqualTo(new HaReport.ClusterStatus(
+                        StatusLevel.OK,
                         null,
                         "All tasks can run",
-                        Map.of(Work.MASTER, true, Work.ANY, true, Work.DURABLE, true),
+                        Map.of(TaskCategory.MASTER, true, TaskCategory.ANY, true, TaskCategory.DURABLE, true),
                         List.of()));
     }
 
     @Test
     void aDrainedNodeIsNoFault() {
-        HaReport.Status status = judge(
+        HaReport.ClusterStatus status = judge(
                 member("n1", "a", "UP", WELL),
-                member("n2", "b", "DRAINED", WELL, new HaReport.Drained(NOON, "olga", "new fans")),
+                member("n2", "b", "DRAINED", WELL, new HaReport.DrainInfo(NOON, "olga", "new fans")),
                 member("n3", "c", "DRAINING", WELL));
 
-        assertThat(status.level()).isEqualTo(Level.OK);
+        assertThat(status.level()).isEqualTo(StatusLevel.OK);
         assertThat(status.since()).isNull();
         assertThat(texts(status, Severity.INFO))
                 .containsExactly("n2 was drained by olga: new fans", "n3 is about to stop");
@@ -139,11 +139,11 @@ class ConcernsTest {
         master = null;
         masterless = new HaReport.Masterless(NOON.plusSeconds(7), "n3", 2L);
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
 
         assertOutage(
                 status,
-                Work.MASTER,
+                TaskCategory.MASTER,
                 "There is no master. The last one was n3, in epoch 2",
                 "Another node is elected by itself, within the session timeout");
         assertThat(status.since()).isEqualTo(NOON.plusSeconds(7));
@@ -154,8 +154,8 @@ class ConcernsTest {
                 .isEqualTo("Promote a node, or start the last master again");
     }
 
-    private static HaReport.Group group(String name, int partitions, int masterless, int forSeconds) {
-        return new HaReport.Group(
+    private static HaReport.GroupInfo group(String name, int partitions, int masterless, int forSeconds) {
+        return new HaReport.GroupInfo(
                 name,
                 partitions,
                 List.of(),
@@ -168,29 +168,29 @@ class ConcernsTest {
     void groupsThatGetNoMasterWithinAnElectionKeepTheirTasksWaiting() {
         groups = List.of(group("accounts", 64, 3, 30), group("imports", 1, 1, 10), group("exports", 1, 1, 1));
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
 
         assertOutage(
                 status,
-                Work.GROUP,
+                TaskCategory.GROUP,
                 "No node leads accounts (3), imports",
                 "Start a node that may be master, or resume one: with 'group' where it is drained for that");
         assertThat(status.since()).isEqualTo(NOON.plusSeconds(30));
         assertThat(status.summary()).isEqualTo("GROUP tasks cannot run, MASTER, ANY and DURABLE tasks can");
 
         groups = List.of(group("exports", 1, 1, 1));
-        assertThat(judge(member("n1", "a", "UP", WELL)).level()).isEqualTo(Level.OK);
+        assertThat(judge(member("n1", "a", "UP", WELL)).level()).isEqualTo(StatusLevel.OK);
     }
 
     @Test
     void groupsWaitForAMasterThatCannotBeReached() {
-        groups = List.of(new HaReport.Group("accounts", 64, List.of(), null, Set.of()));
-        HaReport.Member well = member("n1", "a", "UP", WELL);
+        groups = List.of(new HaReport.GroupInfo("accounts", 64, List.of(), null, Set.of()));
+        HaReport.MemberInfo well = member("n1", "a", "UP", WELL);
         leads = Map.of("accounts", 21);
 
         assertOutage(
                 judge(well, member("n2", "b", "UP", LOST)),
-                Work.GROUP,
+                TaskCategory.GROUP,
                 "n2 leads accounts (21) and cannot be reached",
                 "See that it runs, and its address");
     }
@@ -200,11 +200,11 @@ class ConcernsTest {
         connection = "LOST";
         masterless = new HaReport.Masterless(NOON, "n1", 3L);
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
 
         assertOutage(
                 status,
-                Work.MASTER,
+                TaskCategory.MASTER,
                 "There is no master. The last one was n1, in epoch 3",
                 "There is a master again when ZooKeeper answers");
         assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("ZooKeeper is out of reach");
@@ -217,11 +217,11 @@ class ConcernsTest {
         meetingPlace = "jdbc:postgresql://db/desk";
         master = new HaReport.MasterInfo("n2", "b", 4, NOON, "promotion");
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL), member("n2", "b", "UP", LOST));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL), member("n2", "b", "UP", LOST));
 
         assertOutage(
                 status,
-                Work.MASTER,
+                TaskCategory.MASTER,
                 "n2 is master and cannot be reached",
                 "There is a master again when the database answers");
         assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("The database is out of reach");
@@ -232,14 +232,14 @@ class ConcernsTest {
         durable = new DurableStatus(
                 new TaskStoreOutage(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
 
         assertOutage(
                 status,
-                Work.DURABLE,
+                TaskCategory.DURABLE,
                 "The store of durable tasks does not answer: connection refused",
                 "See to the database, or ZooKeeper, that keeps them; they wait and are not lost");
-        assertThat(status.canRun()).containsEntry(Work.MASTER, true);
+        assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, true);
     }
 
     @Test
@@ -252,9 +252,9 @@ class ConcernsTest {
                 List.of(),
                 0);
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
 
-        assertThat(status.level()).isEqualTo(Level.DEGRADED);
+        assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
         assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
                         "Durable tasks desk.confirm are paused; waiting: 300",
@@ -265,23 +265,23 @@ class ConcernsTest {
 
     @Test
     void tasksThatNoNodeTakesCannotRun() {
-        HaReport.Status status = judge(member("n1", "a", "DRAINED", WELL), member("n2", "b", "UP", LOST));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "DRAINED", WELL), member("n2", "b", "UP", LOST));
 
-        assertThat(status.canRun()).containsEntry(Work.ANY, false);
+        assertThat(status.canRun()).containsEntry(TaskCategory.ANY, false);
         assertThat(texts(status, Severity.CRITICAL)).containsExactly("No node takes ANY tasks");
     }
 
     @Test
     void whatIsAmissIsToldWithWhomAndSinceTheFirstOfIt() {
         departed = List.of(
-                new HaReport.Departed("n8", "h", NOON, HaReport.Departure.IN_ORDER),
-                new HaReport.Departed("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
-        failureDetection = new HaReport.FailureDetection(
-                true, List.of(new HaReport.SickTask("desk.price", List.of("n2", "n3"), NOON)));
+                new HaReport.DepartedNode("n8", "h", NOON, HaReport.Departure.IN_ORDER),
+                new HaReport.DepartedNode("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
+        failureDetection = new HaReport.FailureDetectionInfo(
+                true, List.of(new HaReport.SickTaskInfo("desk.price", List.of("n2", "n3"), NOON)));
 
-        HaReport.Status status = judge(member("n1", "a", "UP", WELL), member("n3", "c", "UP", LOST));
+        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL), member("n3", "c", "UP", LOST));
 
-        assertThat(status.level()).isEqualTo(Level.DEGRADED);
+        assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
         assertThat(status.since()).isEqualTo(NOON.minusSeconds(5));
         assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
@@ -295,9 +295,10 @@ class ConcernsTest {
     void aMasterThatIsNoMemberIsReachedByNoCallAndANodeThatHasNotJoinedIsAmiss() {
         self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
 
-        HaReport.Status status = judge(member("n1", "another", "UP", WELL));
+        HaReport.ClusterStatus status = judge(member("n1", "another", "UP", WELL));
 
-        assertOutage(status, Work.MASTER, "n1 is master and no member, so that no call reaches it", "See its log");
+        assertOutage(
+                status, TaskCategory.MASTER, "n1 is master and no member, so that no call reaches it", "See its log");
         assertThat(texts(status, Severity.WARNING)).containsExactly("n1 is no member of the cluster");
     }
 
@@ -314,7 +315,7 @@ class ConcernsTest {
 
     @Test
     void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
-        HaReport.Member n1 = member("n1", "a", "UP", WELL);
+        HaReport.MemberInfo n1 = member("n1", "a", "UP", WELL);
         DurableStatus well = durable;
         for (int time = 0; time < 2; time++) {
             Instant begin = now;

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Concern;
-import org.hatask.internal.actuator.HaReport.Level;
 import org.hatask.internal.actuator.HaReport.Severity;
-import org.hatask.internal.actuator.HaReport.Work;
+import org.hatask.internal.actuator.HaReport.StatusLevel;
+import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  * Judges how the cluster is, from what this node knows: which tasks can run now, and what an operator should look at. The only place that
  * does: endpoint, console, health and metrics show what comes out of it.
  */
-final class Concerns {
+final class StatusEvaluator {
 
     /** How many characters of an error message a concern shows. */
-    private static final int ERROR_SHOWN = 200;
+    private static final int MAX_ERROR_LENGTH = 200;
 
-    private final Known known;
-    private final Map<Work, Boolean> canRun = new EnumMap<>(Work.class);
+    private final StatusInput input;
+    private final Map<TaskCategory, Boolean> canRun = new EnumMap<>(TaskCategory.class);
     private final List<Concern> found = new ArrayList<>();
 
     /**
@@ -43,51 +43,51 @@ final class Concerns {
      * @param now when it is made
      * @param master the master, the last one known without coordination, or null
      * @param masterless since when there is none, or null
-     * @param operated whether operators decide who is master
+     * @param manualElection whether operators decide who is master
      * @param roles of the tasks that this application has, but for durable ones
      * @param durable how its durable tasks are, or null where it has none
      * @param engineFailure why the engine of this node has failed, or null
      */
-    record Known(
+    record StatusInput(
             Instant now,
             HaReport.OwnNode self,
             HaReport.@Nullable MasterInfo master,
             HaReport.@Nullable Masterless masterless,
-            boolean operated,
-            List<HaReport.Member> members,
-            List<HaReport.Group> groups,
-            List<HaReport.Departed> departed,
+            boolean manualElection,
+            List<HaReport.MemberInfo> members,
+            List<HaReport.GroupInfo> groups,
+            List<HaReport.DepartedNode> departed,
             HaReport.CoordinationInfo coordination,
-            HaReport.FailureDetection failureDetection,
+            HaReport.FailureDetectionInfo failureDetection,
             @Nullable StandbyStatus standby,
             Set<Role> roles,
             @Nullable DurableStatus durable,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
-    private Concerns(Known known) {
-        this.known = known;
+    private StatusEvaluator(StatusInput known) {
+        this.input = known;
     }
 
-    static HaReport.Status judge(Known known, FirstSeen firstSeen) {
-        return new Concerns(known).judge(firstSeen);
+    static HaReport.ClusterStatus evaluate(StatusInput known, ConcernTimestamps firstSeen) {
+        return new StatusEvaluator(known).evaluate(firstSeen);
     }
 
-    private HaReport.Status judge(FirstSeen firstSeen) {
-        engine();
-        judge(Work.MASTER, masterProblem());
-        if (!known.groups().isEmpty()) {
-            groups();
+    private HaReport.ClusterStatus evaluate(ConcernTimestamps firstSeen) {
+        checkEngine();
+        evaluate(TaskCategory.MASTER, masterProblem());
+        if (!input.groups().isEmpty()) {
+            checkGroups();
         }
-        known.roles().stream()
+        input.roles().stream()
                 .filter(role -> role != Role.MASTER)
                 .sorted()
-                .forEach(role -> judge(Work.valueOf(role.name()), nobodyFor(role)));
-        if (known.durable() != null) {
-            durable(known.durable());
+                .forEach(role -> evaluate(TaskCategory.valueOf(role.name()), noNodeProblem(role)));
+        if (input.durable() != null) {
+            checkDurableTasks(input.durable());
         }
-        coordination();
-        known.members().forEach(this::member);
-        known.departed().stream()
+        checkCoordination();
+        input.members().forEach(this::checkMember);
+        input.departed().stream()
                 .filter(node -> node.how() == HaReport.Departure.VANISHED)
                 .forEach(node -> warn(
                         Runbook.NODE_GONE,
@@ -95,23 +95,23 @@ final class Concerns {
                         "is gone and did not sign off",
                         node.at(),
                         "Start it again; it is forgotten after an hour"));
-        failures();
+        checkFailures();
         found.sort(Comparator.comparing(Concern::severity).reversed());
         Severity gravest = found.isEmpty() ? Severity.INFO : found.get(0).severity();
-        Level level =
+        StatusLevel level =
                 switch (gravest) {
-                    case INFO -> Level.OK;
-                    case WARNING -> Level.DEGRADED;
-                    case CRITICAL -> Level.OUTAGE;
+                    case INFO -> StatusLevel.OK;
+                    case WARNING -> StatusLevel.DEGRADED;
+                    case CRITICAL -> StatusLevel.OUTAGE;
                 };
-        List<Concern> dated = firstSeen.dated(found, known.now());
-        return new HaReport.Status(
-                level, level == Level.OK ? null : earliest(dated, gravest), summary(), canRun, dated);
+        List<Concern> dated = firstSeen.addStartTimes(found, input.now());
+        return new HaReport.ClusterStatus(
+                level, level == StatusLevel.OK ? null : earliest(dated, gravest), summary(), canRun, dated);
     }
 
     // ---- which tasks can run
 
-    private void judge(Work work, @Nullable Concern obstacle) {
+    private void evaluate(TaskCategory work, @Nullable Concern obstacle) {
         canRun.put(work, obstacle == null);
         if (obstacle != null) {
             found.add(obstacle);
@@ -120,17 +120,17 @@ final class Concerns {
 
     /** Why a call for the master would not be executed; null when it would. */
     private @Nullable Concern masterProblem() {
-        HaReport.MasterInfo master = known.master();
-        HaReport.Masterless masterless = known.masterless();
+        HaReport.MasterInfo master = input.master();
+        HaReport.Masterless masterless = input.masterless();
         if (master == null || masterless != null) {
             String former = masterless == null || masterless.former() == null
                     ? ""
                     : ". The last one was " + masterless.former() + ", in epoch " + masterless.epoch();
             Instant since = masterless == null ? null : masterless.since();
-            return critical(Runbook.NO_MASTER, null, "There is no master" + former, since, howToGetAMaster());
+            return critical(Runbook.NO_MASTER, null, "There is no master" + former, since, noMasterAdvice());
         }
-        HaReport.Member node =
-                known.members().stream().filter(this::isMaster).findFirst().orElse(null);
+        HaReport.MemberInfo node =
+                input.members().stream().filter(this::isMaster).findFirst().orElse(null);
         if (node == null) {
             return critical(
                     Runbook.NO_MASTER,
@@ -145,7 +145,7 @@ final class Concerns {
                     node.id(),
                     "is master and cannot be reached",
                     node.health().since(),
-                    howToGetAMaster());
+                    noMasterAdvice());
         }
         return node.acceptsTasks()
                 ? null
@@ -157,34 +157,34 @@ final class Concerns {
                         "Its log says why");
     }
 
-    private String howToGetAMaster() {
+    private String noMasterAdvice() {
         if (!isConnected()) {
             return "There is a master again when " + (isDatabase() ? "the database" : "ZooKeeper") + " answers";
         }
-        if (known.operated()) {
+        if (input.manualElection()) {
             return "Promote a node, or start the last master again";
         }
-        return known.members().stream().anyMatch(node -> node.masterEligible() && takesTasks(node) && !isMaster(node))
+        return input.members().stream().anyMatch(node -> node.masterEligible() && isAvailable(node) && !isMaster(node))
                 ? "Another node is elected by itself, within the session timeout"
                 : "Start or resume a node that may be master";
     }
 
-    private void groups() {
-        if (!isConnected() && known.masterless() != null) {
-            judge(
-                    Work.GROUP,
+    private void checkGroups() {
+        if (!isConnected() && input.masterless() != null) {
+            evaluate(
+                    TaskCategory.GROUP,
                     critical(
                             Runbook.GROUP_WITHOUT_MASTER,
                             null,
                             "No node leads a group",
-                            known.masterless().since(),
-                            howToGetAMaster()));
+                            input.masterless().since(),
+                            noMasterAdvice()));
             return;
         }
         List<Concern> obstacles = new ArrayList<>();
         Map<String, Integer> masterless = new TreeMap<>();
-        Instant since = known.now();
-        for (HaReport.Group group : known.groups()) {
+        Instant since = input.now();
+        for (HaReport.GroupInfo group : input.groups()) {
             group.drained().forEach(node -> inform(node, "is drained for group " + group.name(), null));
             HaReport.MasterlessPartitions some = group.masterless();
             if (some != null && isLongerThanAnElection(some.since())) {
@@ -197,26 +197,26 @@ final class Concerns {
                     critical(
                             Runbook.GROUP_WITHOUT_MASTER,
                             null,
-                            "No node leads " + GroupReporter.named(masterless),
+                            "No node leads " + GroupReporter.formatGroups(masterless),
                             since,
-                            known.master() == null || known.masterless() != null
+                            input.master() == null || input.masterless() != null
                                     ? "One will as soon as there is a master of the cluster"
                                     : "Start a node that may be master, or resume one: with 'group' where it is drained for that"));
         }
-        known.members().stream()
-                .filter(this::keepsGroupsWaiting)
+        input.members().stream()
+                .filter(this::blocksGroups)
                 .map(node -> critical(
                         Runbook.GROUP_WITHOUT_MASTER,
                         node.id(),
-                        "leads " + GroupReporter.named(node.leads()) + " and cannot be reached",
+                        "leads " + GroupReporter.formatGroups(node.leads()) + " and cannot be reached",
                         node.health().since(),
                         "See that it runs, and its address"))
                 .forEach(obstacles::add);
-        canRun.put(Work.GROUP, obstacles.isEmpty());
+        canRun.put(TaskCategory.GROUP, obstacles.isEmpty());
         found.addAll(obstacles);
     }
 
-    private boolean keepsGroupsWaiting(HaReport.Member node) {
+    private boolean blocksGroups(HaReport.MemberInfo node) {
         return !node.leads().isEmpty()
                 && isUnreachable(node)
                 && isLongerThanAnElection(node.health().since());
@@ -224,11 +224,11 @@ final class Concerns {
 
     /** What others are about to take over is none of an operator's business. */
     private boolean isLongerThanAnElection(Instant since) {
-        return since.isBefore(known.now().minus(known.coordination().sessionTimeout()));
+        return since.isBefore(input.now().minus(input.coordination().sessionTimeout()));
     }
 
-    private @Nullable Concern nobodyFor(Role role) {
-        return known.members().stream().anyMatch(node -> takesTasks(node) && (role == Role.ANY || !isMaster(node)))
+    private @Nullable Concern noNodeProblem(Role role) {
+        return input.members().stream().anyMatch(node -> isAvailable(node) && (role == Role.ANY || !isMaster(node)))
                 ? null
                 : critical(
                         Runbook.NO_NODE_FOR_TASKS,
@@ -238,10 +238,10 @@ final class Concerns {
                         "Start or resume a node" + (role == Role.WORKER ? " beside the master" : ""));
     }
 
-    private void durable(DurableStatus durable) {
+    private void checkDurableTasks(DurableStatus durable) {
         TaskStoreOutage silence = durable.outage();
-        judge(
-                Work.DURABLE,
+        evaluate(
+                TaskCategory.DURABLE,
                 silence == null
                         ? null
                         : critical(
@@ -257,7 +257,7 @@ final class Concerns {
                         "Task " + failed.task() + " has " + failed.count()
                                 + (failed.count() >= TaskFailures.CAP ? "+" : "") + " failed, parked or lost "
                                 + (failed.count() == 1 ? "run: " : "runs, such as: ")
-                                + OneLine.of(failed.error(), ERROR_SHOWN),
+                                + OneLine.of(failed.error(), MAX_ERROR_LENGTH),
                         failed.since(),
                         "Fix the cause and run it again, or dismiss the failure"));
         durable.paused()
@@ -294,18 +294,18 @@ final class Concerns {
         }
     }
 
-    private boolean isMaster(HaReport.Member node) {
-        HaReport.MasterInfo master = known.master();
+    private boolean isMaster(HaReport.MemberInfo node) {
+        HaReport.MasterInfo master = input.master();
         return master != null
                 && node.id().equals(master.id())
                 && node.incarnation().equals(master.incarnation());
     }
 
-    private static boolean takesTasks(HaReport.Member node) {
+    private static boolean isAvailable(HaReport.MemberInfo node) {
         return node.acceptsTasks() && node.state().equals("UP") && !isUnreachable(node);
     }
 
-    private static boolean isUnreachable(HaReport.Member node) {
+    private static boolean isUnreachable(HaReport.MemberInfo node) {
         return node.health().status().equals("UNREACHABLE");
     }
 
@@ -331,27 +331,27 @@ final class Concerns {
     // ---- what else there is
 
     private boolean isConnected() {
-        return known.coordination().state().equals(Coordination.Connectivity.CONNECTED.name());
+        return input.coordination().state().equals(Coordination.Connectivity.CONNECTED.name());
     }
 
     private boolean isDatabase() {
-        return known.coordination().connectString().startsWith("jdbc:");
+        return input.coordination().connectString().startsWith("jdbc:");
     }
 
-    private void engine() {
-        Supervisor.EngineFailure failure = known.engineFailure();
+    private void checkEngine() {
+        Supervisor.EngineFailure failure = input.engineFailure();
         if (failure != null) {
             found.add(critical(
                     Runbook.ENGINE_FAILED,
-                    known.self().id(),
+                    input.self().id(),
                     "has a failed engine and leaves the cluster: " + failure.reason(),
                     failure.since(),
                     "Restart the process, and ask another node for the status of the cluster"));
         }
     }
 
-    private void coordination() {
-        HaReport.CoordinationInfo coordination = known.coordination();
+    private void checkCoordination() {
+        HaReport.CoordinationInfo coordination = input.coordination();
         if (!isConnected()) {
             warn(
                     Runbook.COORDINATION_LOST,
@@ -365,30 +365,30 @@ final class Concerns {
         if (coordination.problem() != null) {
             warn(Runbook.COORDINATION_PROBLEM, null, coordination.problem(), null, null);
         }
-        if (known.self().state().equals("JOINING")) {
+        if (input.self().state().equals("JOINING")) {
             warn(
                     Runbook.COORDINATION_PROBLEM,
-                    known.self().id(),
+                    input.self().id(),
                     "is no member of the cluster",
-                    known.self().since(),
+                    input.self().since(),
                     "Its log says why");
         }
     }
 
-    private void member(HaReport.Member node) {
-        HaReport.Drained drained = node.drained();
+    private void checkMember(HaReport.MemberInfo node) {
+        HaReport.DrainInfo drained = node.drained();
         if (drained != null) {
             String why = drained.why() == null ? "" : ": " + drained.why();
             inform(node.id(), "was drained by " + drained.by() + why, drained.at());
         } else if (node.state().equals("DRAINING")) {
             inform(node.id(), "is about to stop", null);
         }
-        HaReport.Health health = node.health();
+        HaReport.HealthInfo health = node.health();
         String text = "is " + health.status() + (health.reason() == null ? "" : ": " + health.reason());
         switch (health.status()) {
             case "UP", "RAMPING" -> {}
             case "UNREACHABLE" -> {
-                if (!isMaster(node) && !keepsGroupsWaiting(node)) { // Of that it is said already.
+                if (!isMaster(node) && !blocksGroups(node)) { // Of that it is said already.
                     warn(
                             Runbook.NODE_UNREACHABLE,
                             node.id(),
@@ -401,8 +401,8 @@ final class Concerns {
         }
     }
 
-    private void failures() {
-        known.failureDetection()
+    private void checkFailures() {
+        input.failureDetection()
                 .sickTasks()
                 .forEach(task -> warn(
                         Runbook.TASK_OVERDUE,
@@ -410,7 +410,7 @@ final class Concerns {
                         "Task " + task.task() + " is overdue wherever it runs: " + String.join(", ", task.nodes()),
                         task.since(),
                         "See what it waits for"));
-        if (known.failureDetection().panic()) {
+        if (input.failureDetection().panic()) {
             warn(
                     Runbook.MANY_NODES_SICK,
                     null,
@@ -418,11 +418,11 @@ final class Concerns {
                     null,
                     "Look for what they share: a database, a network, a release");
         }
-        StandbyStatus standby = known.standby();
+        StandbyStatus standby = input.standby();
         if (standby != null && standby.state() == StandbyStatus.StandbyState.FAILED) {
             warn(
                     Runbook.STANDBY_FAILED,
-                    known.self().id(),
+                    input.self().id(),
                     "could not start the beans of the primary: " + standby.problem(),
                     standby.since(),
                     "See its log, then promote a node");
