@@ -111,7 +111,7 @@ abstract class ElectedCandidacy implements Candidacy {
         return new StepDown(cause);
     }
 
-    /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that stands aside. */
+    /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that prefers not to lead. */
     private void cancelOwnAppointment(String cause) {
         Node self = state.view().self();
         OperatorCommands commands = state.view().commands();

@@ -169,8 +169,8 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return watcher.localCopy(path, below, filled, changed);
+    public LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed) {
+        return watcher.localCopy(path, children, loaded, changed);
     }
 
     @Override
