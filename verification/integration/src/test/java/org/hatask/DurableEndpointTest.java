@@ -229,7 +229,7 @@ class DurableEndpointTest {
         READABLE.set(true);
         JsonNode answer = json(post("{\"action\": \"retry\", \"id\": \"" + id + "\"}"));
 
-        assertThat(answer.get("message").asText()).isEqualTo("It is PENDING.");
+        assertThat(answer.get("message").asText()).isEqualTo("The task is now PENDING.");
         await().until(() -> tasks().find(id).orElseThrow().state() == TaskState.SUCCEEDED);
         assertThat(json(get("/" + id)).get("history")).hasSize(1);
         assertThat(post("{\"action\": \"retry\", \"id\": \"" + id + "\"}").statusCode())

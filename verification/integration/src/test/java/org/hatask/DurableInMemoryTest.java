@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Configuration;
 @ExtendWith(OutputCaptureExtension.class)
 class DurableInMemoryTest {
 
-    private static final String WARNING = "each keeps durable tasks of its own";
+    private static final String WARNING = "Each node keeps its own durable tasks";
 
     static class Desk {
 

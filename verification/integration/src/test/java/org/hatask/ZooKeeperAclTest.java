@@ -186,7 +186,7 @@ class ZooKeeperAclTest {
 
         assertThat(output.getOut()
                         .lines()
-                        .filter(line -> line.contains("no ha.zookeeper.auth is set: whoever reaches")))
+                        .filter(line -> line.contains("no ha.zookeeper.auth is set. Any client that reaches")))
                 .hasSize(1);
     }
 }

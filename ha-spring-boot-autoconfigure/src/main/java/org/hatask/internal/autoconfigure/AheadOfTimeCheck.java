@@ -10,8 +10,8 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Ends the processing ahead of time of an application on cold standby, and the start of one that was processed without it: which
- * beans live only on the primary is decided when an application starts, and would have been decided already.
+ * Rejects cold standby in combination with ahead-of-time (AOT) processing, both during the build and at startup. Cold
+ * standby changes the bean definitions at startup, but AOT processing has already fixed them.
  */
 final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
@@ -23,18 +23,18 @@ final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironme
     static void check(ConfigurableEnvironment environment) {
         if (isAheadOfTime() && !HaDefaults.isStandalone(environment) && isCold(environment)) {
             throw new InvalidPrimaryOnlyException(
-                    "ha.standby is cold, but the application is processed ahead of time, when nobody knows which node is the"
-                            + " primary.",
+                    "ha.standby is cold, but the application is processed ahead of time (AOT), which does not"
+                            + " support cold standby.",
                     "Start it without spring.aot.enabled, or set ha.standby to warm.");
         }
     }
 
-    /** Whether the application is being processed, or starts as it was. */
+    /** Returns whether AOT processing is running, or the application starts with AOT-generated code. */
     static boolean isAheadOfTime() {
         return AotDetector.useGeneratedArtifacts() || Boolean.getBoolean(AbstractAotProcessor.AOT_PROCESSING);
     }
 
-    /** That a value is invalid is said elsewhere. */
+    /** Returns false for invalid values, because property binding reports those later. */
     private static boolean isCold(ConfigurableEnvironment environment) {
         try {
             return HaStandbyAutoConfiguration.OnColdStandby.isConfigured(environment);

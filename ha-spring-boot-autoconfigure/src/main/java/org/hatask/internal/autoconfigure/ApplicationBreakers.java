@@ -8,12 +8,17 @@ import java.util.stream.Collectors;
 import org.hatask.internal.failure.NodeBreakers;
 import org.springframework.aop.support.AopUtils;
 
-/** The registry of circuit breakers as it is without those of the nodes. */
+/** Creates a view of a circuit breaker registry that hides the breakers which HA Task keeps for the nodes. */
 public final class ApplicationBreakers {
 
     private ApplicationBreakers() {}
 
-    /** @param named names of the breakers that the application has configured one by one, a node's perhaps */
+    /**
+     * Returns the view.
+     *
+     * @param named the breakers that the application has configured by name; these stay visible even if they belong to
+     *     a node
+     */
     public static CircuitBreakerRegistry of(CircuitBreakerRegistry registry, Set<String> named) {
         return (CircuitBreakerRegistry) Proxy.newProxyInstance(
                 CircuitBreakerRegistry.class.getClassLoader(),

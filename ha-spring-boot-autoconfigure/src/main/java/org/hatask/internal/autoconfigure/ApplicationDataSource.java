@@ -7,27 +7,32 @@ import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
-/** That data source of the application in which something of ours is kept. */
+/** The application's data source that holds the tables of HA Task. */
 record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans) {
 
     /**
-     * @param prefix of the properties {@code type} and {@code data-source} that lead here
-     * @param wanted its name, or null for the only or the primary one
-     * @throws NoDataSourceException when it is not there, or not clear which
+     * Finds the data source.
+     *
+     * @param prefix the prefix of the properties {@code type} and {@code data-source}, for error messages
+     * @param configuredName the bean name, or null for the only or primary data source
+     * @throws NoDataSourceException if the data source is missing or ambiguous
      */
-    static ApplicationDataSource find(String prefix, @Nullable String wanted, ConfigurableListableBeanFactory beans) {
-        return new ApplicationDataSource(name(prefix, wanted, beans), beans);
+    static ApplicationDataSource find(
+            String prefix, @Nullable String configuredName, ConfigurableListableBeanFactory beans) {
+        return new ApplicationDataSource(name(prefix, configuredName, beans), beans);
     }
 
-    private static String name(String prefix, @Nullable String wanted, ConfigurableListableBeanFactory beans) {
+    private static String name(String prefix, @Nullable String configuredName, ConfigurableListableBeanFactory beans) {
         List<String> names = Arrays.asList(beans.getBeanNamesForType(DataSource.class));
-        if (wanted != null && names.contains(wanted)) {
-            return wanted;
+        if (configuredName != null && names.contains(configuredName)) {
+            return configuredName;
         }
-        if (wanted != null) {
+        if (configuredName != null) {
             throw new NoDataSourceException(
-                    prefix + ".data-source is '" + wanted + "', but there is no data source of this name.",
-                    names.isEmpty() ? "Define it." : "Take one of these: " + String.join(", ", names) + ".");
+                    prefix + ".data-source is '" + configuredName + "', but there is no data source of this name.",
+                    names.isEmpty()
+                            ? "Define a DataSource bean with this name."
+                            : "Use one of these: " + String.join(", ", names) + ".");
         }
         if (names.isEmpty()) {
             throw new NoDataSourceException(
@@ -49,12 +54,15 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
         return beans.getBean(name, DataSource.class);
     }
 
-    /** It was found by its name, so nothing else tells that it has to be closed later. */
+    /**
+     * Makes Spring close the data source after the given bean. Spring cannot detect a dependency that is looked up by
+     * name.
+     */
     void registerDependent(String bean) {
         beans.registerDependentBean(name, bean);
     }
 
-    /** There is no database to keep it in. */
+    /** Thrown at startup if the data source or Spring JDBC is missing. */
     static final class NoDataSourceException extends HaException {
 
         NoDataSourceException(String problem, String cure) {

@@ -6,28 +6,33 @@ import java.util.stream.Stream;
 import org.hatask.internal.link.ClusterKeys;
 
 /**
- * Where the cluster's key comes from: {@code ha.security.key}, and without it, where all nodes can only be on this machine, a file
- * of their user. It is never kept in what the nodes coordinate by, since whoever reads that would be one of them.
+ * Finds the cluster key. The key comes from {@code ha.security.key}. If that property is missing and all nodes must be
+ * on this machine, the key comes from a file of the current user.
+ *
+ * <p>The key is never kept in the coordination store, because every reader of the store could then act as a node.
  */
 final class ClusterKeyLookup {
 
     private ClusterKeyLookup() {}
 
     /**
-     * @throws MissingSecretException when the nodes may be on several machines, and something is missing that keeps strangers out
+     * Returns the cluster key, followed by the accepted keys.
+     *
+     * @throws MissingSecretException if the nodes may be on several machines and the key or the ZooKeeper credentials
+     *     are missing
      */
-    static ClusterKeys find(HaProperties.SecurityProperties security, CoordinationEndpoint place) {
+    static ClusterKeys find(HaProperties.SecurityProperties security, CoordinationEndpoint endpoint) {
         byte[] configured = security.keyBytes();
-        if (!place.isOnThisMachine() && (configured == null || place.isUnauthenticated())) {
-            throw MissingSecretException.of(place, configured == null);
+        if (!endpoint.isOnThisMachine() && (configured == null || endpoint.isUnauthenticated())) {
+            throw MissingSecretException.of(endpoint, configured == null);
         }
-        byte[] own = configured != null ? configured : readLocalKey(place);
-        return new ClusterKeys(Stream.concat(Stream.of(own), security.acceptedKeyBytes().stream())
+        byte[] key = configured != null ? configured : readLocalKey(endpoint);
+        return new ClusterKeys(Stream.concat(Stream.of(key), security.acceptedKeyBytes().stream())
                 .toList());
     }
 
-    static byte[] readLocalKey(CoordinationEndpoint place) {
-        Path directory = place.directory();
+    static byte[] readLocalKey(CoordinationEndpoint endpoint) {
+        Path directory = endpoint.directory();
         try {
             return SecretCheck.bytes(new LocalKeyFile(directory).readOrCreate());
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {

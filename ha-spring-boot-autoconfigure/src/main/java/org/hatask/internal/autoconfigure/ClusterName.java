@@ -9,8 +9,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * @param value name of the cluster: {@code ha.cluster}, else the application's name, else its main class, so that applications which
- *     have nothing to do with each other never find each other under a name that none has chosen
+ * The name of the cluster.
+ *
+ * @param value {@code ha.cluster}, else the application's name, else its main class. There is no constant default, so
+ *     that unrelated applications do not form a cluster by accident
  */
 record ClusterName(String value) {
 
@@ -28,8 +30,8 @@ record ClusterName(String value) {
                 + (source.matches("\\p{ASCII}*") ? "" : "-" + Integer.toHexString(source.hashCode()));
         if (!StringUtils.hasText(application)) {
             log.info(
-                    "Neither ha.cluster nor spring.application.name is set, so the nodes of this application find each other as"
-                            + " cluster '{}', by its main class",
+                    "Neither ha.cluster nor spring.application.name is set. Using the main class as the "
+                            + "cluster name: '{}'",
                     name);
         }
         return new ClusterName(name);

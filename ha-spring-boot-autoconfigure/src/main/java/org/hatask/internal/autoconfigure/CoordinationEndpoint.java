@@ -3,15 +3,15 @@ package org.hatask.internal.autoconfigure;
 import java.nio.file.Path;
 
 /**
- * Where the nodes of the cluster find each other.
+ * The location and accessibility of the coordination store.
  *
- * @param address of the servers, for people
- * @param isOnThisMachine whether nobody can get there but from this machine, so that all nodes are on it
- * @param isUnauthenticated whether whoever gets there may write there, too
- * @param directory of this user, where the nodes of a machine may keep what they share
+ * @param address the address of the servers, for messages
+ * @param isOnThisMachine whether the store is reachable only from this machine, so that all nodes must be local
+ * @param isUnauthenticated whether every client that reaches the store can write to the store
+ * @param directory the current user's directory for files that the local nodes share
  */
 record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isUnauthenticated, Path directory) {
 
-    /** Unless there is a better one. */
+    /** Used unless the development server provides a data directory. */
     static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
 }

@@ -17,13 +17,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.StringUtils;
 
 /**
- * The ZooKeeper that this node uses: an external one, or one of which it may host a part. A bean, so that what is hosted here
- * ends after all that uses it.
+ * The ZooKeeper that this node uses: an external ensemble, an embedded ensemble or the development server. This is a
+ * bean so that Spring stops an embedded server after all its clients.
  *
- * @param connectString where it is
- * @param own that server of it which lives in this process, {@code host:port}; null when none does
- * @param login for embedded servers; null for an external ensemble
- * @param tickTime its tick
+ * @param connectString the addresses of the servers
+ * @param own the {@code host:port} of the ensemble peer in this process, or null if there is none
+ * @param login the credentials for embedded servers; null for an external ensemble
+ * @param tickTime the tick time of the servers
  * @param hosted the server in this process; null for an external ensemble
  */
 record CoordinationServer(
@@ -52,7 +52,8 @@ record CoordinationServer(
         HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
         String servers = connectString(zookeeper);
         String host = properties.ownNode().host();
-        // Each machine may have a server of the ensemble, or a proxy to it, at localhost.
+        // A loopback address does not prove that all nodes are local: each machine may run a server of the ensemble,
+        // or a proxy.
         boolean expectsOthers = zookeeper.isExternal()
                 && properties.security().key() != null
                 && StringUtils.hasText(host)
@@ -71,7 +72,10 @@ record CoordinationServer(
         return auth == null || auth.matches("[^:]*:\\s*") ? null : auth;
     }
 
-    /** Beside the data of the development server, so that only who works with the same data has the same key. */
+    /**
+     * Returns the directory of the key file. The development server uses its data directory, so that exactly the
+     * processes that share the data also share the key.
+     */
     private static Path directory(HaProperties.ZooKeeperProperties zookeeper) {
         if (zookeeper.isExternal() || !zookeeper.embedded().ensemble().isEmpty()) {
             return CoordinationEndpoint.DEFAULT_DIRECTORY;
@@ -100,20 +104,21 @@ record CoordinationServer(
     }
 
     static CoordinationServer development(
-            HaProperties.ZooKeeperProperties zookeeper, CoordinationEndpoint place, ClusterKeys keys) {
+            HaProperties.ZooKeeperProperties zookeeper, CoordinationEndpoint endpoint, ClusterKeys keys) {
         // Applications with different keys share this server, so the key file beside its data is accepted, too.
         List<byte[]> accepted = new ArrayList<>(keys.all());
         try {
-            accepted.add(ClusterKeyLookup.readLocalKey(place));
+            accepted.add(ClusterKeyLookup.readLocalKey(endpoint));
         } catch (MissingSecretException e) {
             log.debug(
                     "No key file in {}: only ha.security.key admits nodes to the development server",
-                    place.directory(),
+                    endpoint.directory(),
                     e);
         }
         ServerLogin login = new ServerLogin(accepted, auth(zookeeper));
         Duration tick = DevelopmentServer.tickTime(zookeeper.tickTime(), zookeeper.sessionTimeout());
-        DevelopmentServer server = new DevelopmentServer(zookeeper.embedded().port(), place.directory(), tick, login);
+        DevelopmentServer server =
+                new DevelopmentServer(zookeeper.embedded().port(), endpoint.directory(), tick, login);
         log.warn(
                 "No ZooKeeper is configured: the nodes of this machine share a development server at {}. Set"
                         + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",

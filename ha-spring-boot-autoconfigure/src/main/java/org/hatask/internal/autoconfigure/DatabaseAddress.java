@@ -13,9 +13,9 @@ import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
 
 /**
- * Where a database is, by the URL of its driver.
+ * The address of a database, taken from its JDBC URL.
  *
- * @param text without parameters, among which there may be a password
+ * @param text the URL without credentials and parameters, which may contain a password
  */
 record DatabaseAddress(String text, boolean isOnThisMachine) {
 
@@ -26,14 +26,14 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
         try (Connection connection = dataSource.getConnection()) {
             return of(connection.getMetaData().getURL());
         } catch (SQLException e) {
-            log.warn("The database by which the nodes find each other cannot be reached yet: {}", e.getMessage());
+            log.warn("The coordination database cannot be reached yet: {}", e.getMessage());
             return configured(dataSource)
                     .map(DatabaseAddress::of)
                     .orElse(new DatabaseAddress("an address that is not known yet", false));
         }
     }
 
-    /** What the pool was told, by the names that pools have for it. */
+    /** Returns the URL that is configured in the pool. Pools use different property names for the URL. */
     private static Optional<String> configured(DataSource dataSource) {
         BeanWrapper pool = PropertyAccessorFactory.forBeanPropertyAccess(dataSource);
         return Stream.of("jdbcUrl", "url")
@@ -55,8 +55,8 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
     }
 
     /**
-     * Databases are often reached through a proxy on each machine. So who has given the nodes a key, which those of one machine do not
-     * need, may have several machines.
+     * Returns the coordination endpoint. Databases are often reached through a proxy on each machine, so a loopback
+     * address is not conclusive. A single machine needs no key, so a configured key indicates several machines.
      */
     CoordinationEndpoint endpoint(boolean hasKey) {
         return new CoordinationEndpoint(

@@ -62,8 +62,8 @@ final class DurableConcurrency {
                     pool.size());
         } else if (pool != null && configured == null && concurrency < threads) {
             log.info(
-                    "This node runs up to {} durable tasks of one name at a time, to leave room in the connection pool ({}). To run"
-                            + " more, set ha.durable.concurrency",
+                    "This node runs up to {} durable tasks of one name at a time, to leave free connections "
+                            + "in the pool ({}). To run more, set ha.durable.concurrency",
                     concurrency,
                     pool.known() ? pool.size() + " connections" : "its size is unknown");
         }
@@ -71,12 +71,14 @@ final class DurableConcurrency {
     }
 
     /**
+     * The size of the application's connection pool.
+     *
      * @param size the connections that the application can use
      * @param known false if the size is assumed
      */
     private record PoolSize(int size, boolean known) {}
 
-    /** Loaded only if Spring Boot's JDBC support is present. */
+    /** Reads the size of a pool. This class is loaded only if Spring Boot's JDBC support is present. */
     private static final class PoolInspector {
 
         /** Spring Boot's default, assumed if a wrapper or JNDI hides the pool. */

@@ -4,21 +4,22 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.server.WebServer;
 
 /**
- * The application's own web server, whose context the generations of Spring Boot know by different types. There is no bean of this
- * type where the application has none.
+ * Gives access to the application's embedded web server, whose context type differs between Spring Boot 3 and 4. An
+ * application without an embedded web server has no bean of this type.
  */
 @FunctionalInterface
 public interface EmbeddedServer {
 
-    /** The server; null until it listens. Thread-safe. */
+    /** Returns the server, or null until the server is running. Thread-safe. */
     @Nullable
     RunningServer runningServer();
 
     /**
-     * A server that listens. Other types than this one do not name Spring Boot's: without a web server Spring Boot 4 lacks it.
+     * Describes a running web server. Other classes use this record instead of Spring Boot's {@code WebServer}, which
+     * Spring Boot 4 provides only to web applications.
      *
-     * @param name as people know it, such as {@code TomcatWebServer}
-     * @param port below zero where it has none
+     * @param name the simple class name, such as {@code TomcatWebServer}
+     * @param port negative if the server does not listen on a port
      */
     record RunningServer(String name, int port) {
 
@@ -26,7 +27,7 @@ public interface EmbeddedServer {
             return server == null ? null : new RunningServer(server.getClass().getSimpleName(), server.getPort());
         }
 
-        /** Whether it is the one server that takes links in reactive applications. */
+        /** Returns whether this is Netty, the only server that accepts links in reactive applications. */
         boolean isNetty() {
             return name.equals("NettyWebServer");
         }

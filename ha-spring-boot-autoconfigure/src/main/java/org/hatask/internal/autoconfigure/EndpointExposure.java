@@ -8,7 +8,9 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** How much of {@code /actuator/ha} is served over HTTP. It depends on settings only, never on the request. */
+/**
+ * How much of {@code /actuator/ha} is served over HTTP. The exposure depends only on settings, never on the request.
+ */
 enum EndpointExposure {
     NONE,
 

@@ -88,7 +88,10 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 import org.springframework.util.CustomizableThreadCreator;
 import org.springframework.util.function.SingletonSupplier;
 
-/** The engine: tasks are found, dispatched and executed, and the node joins and leaves with the application. */
+/**
+ * Configures the engine, which finds, dispatches and executes tasks. The node joins the cluster when the application
+ * starts, and leaves when the application stops.
+ */
 @AutoConfiguration(
         after = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class},
         afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
@@ -96,7 +99,10 @@ import org.springframework.util.function.SingletonSupplier;
 @Import({HaFailureConfiguration.class, HaContextConfiguration.class, HaSupervisionConfiguration.class})
 public class HaAutoConfiguration {
 
-    /** Static, and what it needs looked up late, so that no other bean is made before its time because of it. */
+    /**
+     * Is static and looks up its dependencies lazily, so that no other bean is created before the post-processors
+     * exist.
+     */
     @Bean
     static HaTaskBeanPostProcessor haTaskBeanPostProcessor(ConfigurableListableBeanFactory beans) {
         return new HaTaskBeanPostProcessor(
@@ -118,32 +124,38 @@ public class HaAutoConfiguration {
                 .toList();
     }
 
-    /** Lets Spring's processor of {@code @Scheduled}, which has another name in each generation, be ours, which is one. */
+    /**
+     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link FiringProcessor}. The bean is found by
+     * type, because its name differs between Spring versions.
+     */
     @Bean
     static BeanFactoryPostProcessor haFiringProcessor() {
         return beans -> {
             BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
             for (String name : beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false)) {
-                BeanDefinition spring = registry.getBeanDefinition(name);
-                if (spring.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
-                        && !FiringProcessor.class.getName().equals(spring.getBeanClassName())) {
-                    RootBeanDefinition ours = new RootBeanDefinition(FiringProcessor.class);
-                    ours.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
-                    ours.getPropertyValues().addPropertyValues(spring.getPropertyValues());
+                BeanDefinition original = registry.getBeanDefinition(name);
+                if (original.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
+                        && !FiringProcessor.class.getName().equals(original.getBeanClassName())) {
+                    RootBeanDefinition replacement = new RootBeanDefinition(FiringProcessor.class);
+                    replacement.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
+                    replacement.getPropertyValues().addPropertyValues(original.getPropertyValues());
                     registry.removeBeanDefinition(name);
-                    registry.registerBeanDefinition(name, ours);
+                    registry.registerBeanDefinition(name, replacement);
                 }
             }
         };
     }
 
-    /** Lazy initialisation is for what the application does: the engine works by itself, not when somebody asks for it. */
+    /**
+     * Excludes the engine from lazy initialization, because its background work must start even if no bean uses the
+     * engine.
+     */
     @Bean
     static LazyInitializationExcludeFilter haIsNotLazy() {
-        String here = HaAutoConfiguration.class.getPackageName() + ".";
+        String packagePrefix = HaAutoConfiguration.class.getPackageName() + ".";
         return (name, definition, type) -> definition instanceof AnnotatedBeanDefinition annotated
                 && annotated.getFactoryMethodMetadata() != null
-                && annotated.getFactoryMethodMetadata().getDeclaringClassName().startsWith(here);
+                && annotated.getFactoryMethodMetadata().getDeclaringClassName().startsWith(packagePrefix);
     }
 
     @Bean
@@ -213,7 +225,7 @@ public class HaAutoConfiguration {
                 callerContext.getIfAvailable(() -> CallerContext.NONE));
     }
 
-    /** Tasks in flight on every node. */
+    /** Tracks the number of tasks in flight on every node. */
     @Bean
     NodeLoads haNodeLoads(
             HaProperties properties, ClusterState cluster, TaskExecutor executor, LinkTransport transport) {
@@ -238,21 +250,24 @@ public class HaAutoConfiguration {
     }
 
     /**
-     * What {@code @LoadBalancerClient} would register, without the warning that it causes on an auto-configuration. Of two
-     * specifications for one service the later replaces the earlier, and an application's come before those of
-     * auto-configurations; so this one brings the application's along, ahead of ours, which then gives way.
+     * Registers the same specification as {@code @LoadBalancerClient}, which would log a warning on an
+     * auto-configuration.
+     *
+     * <p>A later specification for a service replaces an earlier one, and auto-configurations come last. This
+     * specification therefore includes the application's configurations, and lists them first so that their beans take
+     * precedence.
      */
     @Bean
     @ConditionalOnBean(LoadBalancerClientFactory.class)
     @Order(Ordered.LOWEST_PRECEDENCE)
     static LoadBalancerClientSpecification haLoadBalancerSpecification(
             ObjectProvider<LoadBalancerClientSpecification> others) {
-        Stream<Class<?>> theirs = others.stream()
+        Stream<Class<?>> applicationConfigurations = others.stream()
                 .filter(other -> LoadBalancerNodeChooser.SERVICE_ID.equals(other.getName()))
                 .flatMap(other -> Arrays.stream(other.getConfiguration()));
         return new LoadBalancerClientSpecification(
                 LoadBalancerNodeChooser.SERVICE_ID,
-                Stream.concat(theirs, Stream.of(HaLoadBalancerConfiguration.class))
+                Stream.concat(applicationConfigurations, Stream.of(HaLoadBalancerConfiguration.class))
                         .toArray(Class<?>[]::new));
     }
 
@@ -262,7 +277,7 @@ public class HaAutoConfiguration {
         return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies), strategies);
     }
 
-    /** With Spring Cloud LoadBalancer switched off for the application, ours stays what it is by default. */
+    /** Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer. */
     private static ReactiveLoadBalancer<ServiceInstance> balancer(
             @Nullable LoadBalancerClientFactory factory, Strategies strategies) {
         ReactiveLoadBalancer<ServiceInstance> own = factory == null
@@ -305,7 +320,10 @@ public class HaAutoConfiguration {
                 new ValueCopier(codec, properties.warnsOfChangedArguments()));
     }
 
-    /** Depends on the node's life cycle, so that it starts after it and stops before it; and the node leaves after its last word. */
+    /**
+     * Depends on the node lifecycle, so that the manager starts after the node and stops before the node. The node
+     * leaves the cluster only after the manager's last write.
+     */
     @Bean
     TaskManager haTaskManager(
             HaProperties properties,
@@ -340,11 +358,14 @@ public class HaAutoConfiguration {
         return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
     }
 
-    /** The store is made late, but must not be closed before the manager has written its last. */
+    /**
+     * Creates the store on first use, and registers a dependency so that the store is closed after the manager's last
+     * write.
+     */
     private static TaskStore store(HaProperties properties, ConfigurableListableBeanFactory beans) {
         TaskStore store = beans.getBeanProvider(TaskStore.class).getIfAvailable(() -> {
             throw new InvalidTaskException(
-                    "The application has durable tasks but no store to keep them in.",
+                    "The application has durable tasks but no task store.",
                     "Set ha.task-store.type to zookeeper, jdbc, or memory for tests and a single node, or define a bean of"
                             + " type TaskStore.");
         });

@@ -25,8 +25,8 @@ import org.springframework.web.servlet.handler.SimpleUrlHandlerMapping;
 import reactor.core.publisher.Mono;
 
 /**
- * The console, beside the actuator: Spring Boot puts this into the application's own context, or into that of the management
- * port where there is one.
+ * Configures the console next to the actuator. Spring Boot adds this configuration to the management context if there
+ * is a management port, and otherwise to the application context.
  */
 @ManagementContextConfiguration(proxyBeanMethods = false)
 @ConditionalOnWebApplication
@@ -35,7 +35,7 @@ class HaConsoleConfiguration {
 
     private static final EndpointId ENDPOINT = EndpointId.of("ha");
 
-    /** Before the application's own pages, some of which may answer to everything. */
+    /** Precedes the application's handlers, which may match every path. */
     private static final int ORDER = -1;
 
     @Bean
@@ -46,7 +46,7 @@ class HaConsoleConfiguration {
                     "management.endpoints.web.base-path",
                     endpoints.getBasePath(),
                     "The endpoint ha would be at " + ConsolePage.PATH
-                            + ", where the console is. Choose another base path, or turn ha.console.enabled off.");
+                            + ", which is the path of the console. Choose another base path, or set ha.console.enabled=false.");
         }
         return new ConsolePage(endpoint, access.accessFor(ENDPOINT, Access.READ_ONLY) == Access.UNRESTRICTED);
     }
@@ -56,7 +56,7 @@ class HaConsoleConfiguration {
                 "org.springframework.security.web.csrf.CsrfToken", HaConsoleConfiguration.class.getClassLoader());
     }
 
-    /** In applications of Spring MVC. */
+    /** Serves the console in Spring MVC applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(DispatcherServlet.class)
@@ -78,7 +78,7 @@ class HaConsoleConfiguration {
         }
     }
 
-    /** In reactive ones. */
+    /** Serves the console in WebFlux applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     static class ReactiveConsoleConfiguration {

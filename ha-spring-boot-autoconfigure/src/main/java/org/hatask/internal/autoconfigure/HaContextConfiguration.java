@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What travels with a task beside its arguments, where the application can name it. */
+/** Propagates the caller's thread-local context to tasks if Micrometer's context propagation is on the class path. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(ContextRegistry.class)
 class HaContextConfiguration {

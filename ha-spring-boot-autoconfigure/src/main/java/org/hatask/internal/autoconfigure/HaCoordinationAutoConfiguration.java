@@ -51,13 +51,13 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Who is in the cluster and who leads it, and by what the nodes find that out. */
+/** Configures the coordination store, the membership and the election of masters. */
 @AutoConfiguration
 @EnableConfigurationProperties(HaProperties.class)
 @Import({ZooKeeperConfigurations.ForCoordination.class, ZooKeeperConfigurations.MissingForCoordination.class})
 public class HaCoordinationAutoConfiguration {
 
-    /** Whatever is configured: a node that is a cluster of its own, and those of a test, shall find nobody else. */
+    /** Overrides the configured store, so that a standalone node or the nodes of a test never join a real cluster. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(MemoryServer.class)
     static class MemoryCoordinationConfiguration {
@@ -105,7 +105,7 @@ public class HaCoordinationAutoConfiguration {
         @Bean
         @DependsOnDatabaseInitialization
         JdbcCoordinationStore haCoordinationStore(
-                HaProperties properties, ClusterName cluster, NodeIdentity identity, CoordinationEndpoint place) {
+                HaProperties properties, ClusterName cluster, NodeIdentity identity, CoordinationEndpoint endpoint) {
             source.registerDependent("haCoordinationStore");
             HaProperties.CoordinationProperties settings = properties.coordination();
             return JdbcCoordinationStore.create(
@@ -114,7 +114,7 @@ public class HaCoordinationAutoConfiguration {
                             cluster.value(),
                             identity.id(),
                             source.name(),
-                            place.address(),
+                            endpoint.address(),
                             settings.table(),
                             settings.sessionTimeout(),
                             properties.jdbc().createsTables()));
@@ -132,8 +132,8 @@ public class HaCoordinationAutoConfiguration {
     }
 
     @Bean
-    NodeIdentity haNodeIdentity(HaProperties properties, CoordinationEndpoint place, ApplicationContext context) {
-        return new NodeIdentity(properties.ownNode(), place.isOnThisMachine(), context);
+    NodeIdentity haNodeIdentity(HaProperties properties, CoordinationEndpoint endpoint, ApplicationContext context) {
+        return new NodeIdentity(properties.ownNode(), endpoint.isOnThisMachine(), context);
     }
 
     @Bean
@@ -145,11 +145,11 @@ public class HaCoordinationAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    ClusterKeys haClusterKeys(HaProperties properties, CoordinationEndpoint place) {
-        return ClusterKeyLookup.find(properties.security(), place);
+    ClusterKeys haClusterKeys(HaProperties properties, CoordinationEndpoint endpoint) {
+        return ClusterKeyLookup.find(properties.security(), endpoint);
     }
 
-    /** Primary, so that every bean that injects a {@link Store} uses it through the gate. */
+    /** Is primary, so that every bean that injects a {@link Store} uses the store through the gate. */
     @Bean
     @Primary
     DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
@@ -184,7 +184,7 @@ public class HaCoordinationAutoConfiguration {
         return new StoreElection(strategy, store, cluster, role);
     }
 
-    /** Also exists without groups, because it answers for the mastership of the cluster too. */
+    /** Exists even without groups, because this bean also provides the mastership of the cluster. */
     @Bean
     StoreGroups haGroups(
             HaProperties properties,
@@ -223,7 +223,10 @@ public class HaCoordinationAutoConfiguration {
                 groups, name.value(), properties.election().waitTime());
     }
 
-    /** The executor knows the mastership and is told of its end, so what the role needs is looked up late. */
+    /**
+     * Looks up the role's dependencies lazily to break a cycle: the executor needs the mastership, and the role
+     * notifies the executor of a demotion.
+     */
     @Bean
     MasterRole haMasterRole(
             BeanFactory beans,
@@ -255,7 +258,7 @@ public class HaCoordinationAutoConfiguration {
                 properties.election().waitTime());
     }
 
-    /** Listeners of the application are told on the thread that tells them everything. */
+    /** Updates the readiness and notifies the application's listeners, on the event thread. */
     private record MastershipEventPublisher(
             Executor eventExecutor, ClusterEvents events, Supplier<RoleReadiness> readiness)
             implements MastershipListener {
@@ -276,7 +279,7 @@ public class HaCoordinationAutoConfiguration {
             });
         }
 
-        /** Traffic is refused before the beans of the primary stop. */
+        /** Refuses traffic before the beans of the primary stop. */
         @Override
         public CompletableFuture<?> onHandOver(long epoch, String cause) {
             return CompletableFuture.runAsync(() -> readiness.get().update(), eventExecutor);

@@ -23,24 +23,31 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Defaults that depend on where the application runs, each of which gives way to whatever it says: with the development
- * server, {@code /actuator/ha} is exposed beside {@code /actuator/health}, as {@link EndpointExposure} describes; no endpoint opens only
- * because the starter brings its library; libraries that the starter brings along are quiet where the engine says the same
- * in its own words; and a test joins no cluster.
+ * Adds default properties, all of which the application can override.
+ *
+ * <p>With the development server, {@code /actuator/ha} is exposed next to {@code /actuator/health}; see {@link
+ * EndpointExposure}. Endpoints of libraries that only the starter depends on are restricted, and log messages of these
+ * libraries that duplicate the engine's are suppressed. A test does not join a cluster.
  */
 final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
-    /** Behind who reads all properties, before who sets up logging by them. */
+    /** Runs after the properties are loaded and before logging is configured. */
     static final int AFTER_PROPERTIES = LoggingApplicationListener.DEFAULT_ORDER - 5;
 
     private static final String INCLUDE = "management.endpoints.web.exposure.include";
     private static final String ENABLED = "ha.enabled";
     private static final String SOURCE = "ha-defaults";
 
-    /** Where Spring Boot's test support has what {@code @SpringBootTest} says, which is never nothing. */
+    /**
+     * The property source of {@code @SpringBootTest}. Spring Boot always adds a property to this source, so every such
+     * test has the source.
+     */
     private static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
 
-    /** ZooKeeper and Curator report every lost connection with a stack trace; we say it once, and when it is back. */
+    /**
+     * ZooKeeper and Curator log a stack trace for every lost connection. The engine logs one line for the loss and one
+     * for the recovery.
+     */
     private static final Map<String, String> LOG_LEVELS = Map.of(
             "logging.level.org.apache.zookeeper", "ERROR",
             "logging.level.org.apache.zookeeper.client.StaticHostProvider", "OFF",
@@ -48,18 +55,21 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             "logging.level.org.apache.zookeeper.server.quorum.QuorumCnxManager", "OFF",
             "logging.level.org.apache.curator", "ERROR",
             "logging.level.org.apache.curator.framework.recipes.leader.LeaderLatch", "OFF",
-            // Warns of a cache that our balancing does not use.
+            // This logger warns about a cache that HA Task does not use.
             "logging.level[org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration$LoadBalancerCaffeineWarnLogger]",
                     "ERROR");
 
-    /** They change the application, or tell what else is in it. */
+    /** These endpoints change the application or reveal its components. */
     private static final List<String> SPRING_CLOUD_ENDPOINTS =
             List.of("refresh", "restart", "pause", "resume", "features", "serviceregistry");
 
     private static final Pattern BUNDLED_CLOUD_PACKAGES = Pattern.compile(
             "org\\.springframework\\.cloud\\.(autoconfigure|client|commons|configuration|loadbalancer)\\.");
 
-    /** Here people see the nodes' breakers; to change one is for whoever the application allows it. */
+    /**
+     * Operators may read the nodes' circuit breakers, but changing a breaker needs the application's explicit
+     * permission.
+     */
     private static final Map<String, String> RESILIENCE4J_ENDPOINTS = Map.of(
             "circuitbreakers",
             "read-only",
@@ -70,7 +80,9 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             "timerevents",
             "none");
 
-    /** Spring Cloud cannot refresh beans that were processed ahead of time, and Resilience4j's fail the processing if it is to. */
+    /**
+     * Spring Cloud cannot refresh AOT-processed beans, and Resilience4j's refreshable beans would fail the processing.
+     */
     private static final Map<String, Object> AHEAD_OF_TIME = Map.of("spring.cloud.refresh.enabled", "false");
 
     @Override
@@ -83,7 +95,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
         if (environment.getPropertySources().contains(TEST_PROPERTY_SOURCE)) {
-            // Only the test itself says otherwise: not the application's files, nor the variables of a machine.
+            // Only the test itself can override this value. The application's files and environment variables cannot.
             environment
                     .getPropertySources()
                     .addAfter(TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
@@ -101,12 +113,18 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE, defaults));
     }
 
-    /** Whether this node is a cluster of its own, as conditions on the property have it; what it may be is checked later. */
+    /**
+     * Returns whether {@code ha.enabled} is false, by the same rule as the conditions on that property. {@link
+     * PropertyNameCheck} validates the value later.
+     */
     static boolean isStandalone(ConfigurableEnvironment environment) {
         return "false".equalsIgnoreCase(environment.getProperty(ENABLED));
     }
 
-    /** Returns whether the exposure list in effect is the default from this class. A source that was added later can override it. */
+    /**
+     * Returns whether the exposure list in effect is the default from this class. A source that was added later can
+     * override the default.
+     */
     static boolean hasExposedTheEndpoint(Environment environment) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             if (new Binder(source).bind(INCLUDE, Bindable.listOf(String.class)).isBound()) {
@@ -117,7 +135,10 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         return false;
     }
 
-    /** On the development server, and behind no proxy, whose requests would all come from this machine. */
+    /**
+     * Returns whether the node uses the development server and no proxy is configured. Behind a proxy, all requests
+     * could appear to be local.
+     */
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
         return !isStandalone(environment)
                 && Stream.of(
@@ -140,7 +161,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static void access(
             ConfigurableEnvironment environment, Map<String, Object> defaults, String endpoint, String access) {
         String prefix = "management.endpoint." + endpoint;
-        // The older property and the newer one exclude each other. Whoever has closed all endpoints gets none opened.
+        // Spring Boot rejects 'enabled' together with 'access'. Also open no endpoint if the application has closed
+        // all endpoints.
         boolean chosen = environment.containsProperty(prefix + ".enabled")
                 || environment.containsProperty("management.endpoints.enabled-by-default")
                 || "none".equalsIgnoreCase(environment.getProperty("management.endpoints.access.default"));
@@ -149,7 +171,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         }
     }
 
-    /** The starter brings the modules whose packages are named here; any other one is the application's own choice. */
+    /** Returns whether the application has added Spring Cloud modules beyond those that the starter depends on. */
     private static boolean hasOtherModulesOfSpringCloud() {
         return ImportCandidates.load(AutoConfiguration.class, HaDefaults.class.getClassLoader())
                 .getCandidates()
@@ -158,7 +180,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                 .anyMatch(name -> !BUNDLED_CLOUD_PACKAGES.matcher(name).lookingAt());
     }
 
-    /** When all the application's own properties are known, and before logging starts by them. */
     @Override
     public int getOrder() {
         return AFTER_PROPERTIES;

@@ -40,7 +40,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** What operators see, where Spring Boot's actuator is there. */
+/** Configures the endpoint, the health report and the outage log if Spring Boot's actuator is on the class path. */
 @AutoConfiguration(after = {HaAutoConfiguration.class, HaStandbyAutoConfiguration.class})
 @ConditionalOnClass(
         name = {
@@ -64,7 +64,10 @@ public class HaEndpointAutoConfiguration {
         return new HaOverviewExtension(reporter);
     }
 
-    /** Operations that are filtered out get no mapping in any web stack, so no request can reach them. */
+    /**
+     * Removes the operations that must not be exposed. A removed operation gets no mapping in any web stack, so no
+     * request can reach it.
+     */
     @Bean
     OperationFilter<WebOperation> haWebOperationFilter(ApplicationContext context) {
         return (operation, endpoint, defaultAccess) -> {
@@ -80,8 +83,8 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the stack that serves the endpoints. In a servlet
-     * application without a {@code DispatcherServlet} bean that stack is Jersey, whatever else is on the class path.
+     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the stack that serves the
+     * endpoints. In a servlet application without a {@code DispatcherServlet} bean, that stack is always Jersey.
      */
     private static boolean hasExactGuard(ApplicationContext context) {
         if (!context.containsBean("servletContext")) {
@@ -165,7 +168,7 @@ public class HaEndpointAutoConfiguration {
         return new OutageLog(reporter);
     }
 
-    /** The same judgement as a metric. */
+    /** Publishes the cluster status as a metric. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterRegistry.class)
     static class StatusMetricsConfiguration {

@@ -40,7 +40,9 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 
-/** The {@link EndpointGuard} before the endpoint, wherever Spring Boot puts that: on the application's port or one of its own. */
+/**
+ * Installs the {@link EndpointGuard} in front of the endpoint, on the application's port or on the management port.
+ */
 @ManagementContextConfiguration(proxyBeanMethods = false)
 @ConditionalOnWebApplication
 @ConditionalOnAvailableEndpoint(endpoint = HaEndpoint.class)
@@ -62,13 +64,16 @@ class HaEndpointGuardConfiguration {
         return path == null ? "/actuator/ha" : path;
     }
 
-    /** In applications of Spring MVC. */
+    /** Guards the endpoint in Spring MVC applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(DispatcherServlet.class)
     static class MvcGuardConfiguration {
 
-        /** Spring MVC matches its path exactly as that of the endpoint, and asks it when it is known who is logged in. */
+        /**
+         * Uses an interceptor, because Spring MVC matches its path exactly like the endpoint's path and calls
+         * interceptors after authentication.
+         */
         @Bean
         MappedInterceptor haEndpointInterceptor(EndpointGuard guard, PathMappedEndpoints endpoints) {
             String path = path(endpoints);
@@ -82,13 +87,16 @@ class HaEndpointGuardConfiguration {
         }
     }
 
-    /** For Jersey, which serves the endpoints in a servlet application without a {@code DispatcherServlet}. */
+    /**
+     * Guards the endpoint in Jersey, which serves the endpoints in a servlet application without a {@code
+     * DispatcherServlet}.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnMissingBean(type = "org.springframework.web.servlet.DispatcherServlet")
     static class JerseyGuardConfiguration {
 
-        /** After Spring Security, and before Jersey if that runs as a filter. */
+        /** After Spring Security, and before Jersey if Jersey runs as a filter. */
         private static final int ORDER = -1;
 
         /** Looks up the endpoints late, because filters are created before the other beans. */
@@ -151,16 +159,16 @@ class HaEndpointGuardConfiguration {
         }
     }
 
-    /** In reactive ones. */
+    /** Guards the endpoint in WebFlux applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     static class ReactiveGuardConfiguration {
 
-        /** Without an order, so behind who logs in. */
+        /** Has no order, so the filter runs after authentication. */
         @Bean
         WebFilter haEndpointFilter(EndpointGuard guard, PathMappedEndpoints endpoints, BeanFactory beans) {
             PathPattern pattern = PathPatternParser.defaultInstance.parse(path(endpoints) + "/**");
-            // It takes away the headers by which one could tell a proxy's requests.
+            // This transformer removes the headers that identify a proxied request.
             boolean behindProxy = beans.containsBean(WebHttpHandlerBuilder.FORWARDED_HEADER_TRANSFORMER_BEAN_NAME);
             return (exchange, chain) ->
                     pattern.matches(exchange.getRequest().getPath().pathWithinApplication())
@@ -174,7 +182,7 @@ class HaEndpointGuardConfiguration {
             return exchange.getPrincipal().hasElement();
         }
 
-        /** An error, or empty. */
+        /** Returns an error signal if the guard rejects the request, and an empty result otherwise. */
         private static Mono<Void> refusal(
                 EndpointGuard guard, ServerWebExchange exchange, boolean loggedIn, boolean behindProxy) {
             return switch (guard.decide(toGuardRequest(exchange.getRequest(), loggedIn, behindProxy))) {

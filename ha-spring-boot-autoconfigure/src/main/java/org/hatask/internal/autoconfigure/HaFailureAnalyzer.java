@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Shows what is wrong and what to change, where the error knows it, instead of a stack trace. */
+/**
+ * Replaces the stack trace of a startup failure with the problem and the remedy, if the {@link HaException} has a
+ * remedy.
+ */
 final class HaFailureAnalyzer extends AbstractFailureAnalyzer<HaException> {
 
     @Override

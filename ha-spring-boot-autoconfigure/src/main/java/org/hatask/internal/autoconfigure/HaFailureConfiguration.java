@@ -31,13 +31,13 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Who is fit for work. */
+/** Configures failure detection, which decides which nodes are healthy enough to receive tasks. */
 @Configuration(proxyBeanMethods = false)
 class HaFailureConfiguration {
 
     /**
-     * The links carry its judgement and it listens to them, so one of the two has to look the other up: at the first call
-     * or tick, when both are there. The nodes' breakers are in the application's registry, where it has one.
+     * Looks up the transport and the watchdog lazily, because they depend on this bean in turn. The nodes' circuit
+     * breakers are kept in the application's registry if there is one.
      */
     @Bean
     NodeHealth haNodeHealth(
@@ -75,7 +75,7 @@ class HaFailureConfiguration {
             ClusterState cluster,
             NodeHealth health,
             MasterElection election) {
-        // Where the operator alone decides nobody stands in for the master.
+        // With manual election, no other node replaces a suspect master.
         boolean staysMaster = properties.strategy() == HaProperties.Strategy.MANUAL;
         return new StuckTaskWatchdog(
                 executor,
@@ -91,7 +91,7 @@ class HaFailureConfiguration {
         return new HealthTimer(stuckTasks, health);
     }
 
-    /** The last word of every node, and that of this one. */
+    /** Returns the latest report of every node, including this node. */
     private static List<HealthReport> selfReports(
             Node self, StuckTaskWatchdog.WatchdogStatus own, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
@@ -100,18 +100,18 @@ class HaFailureConfiguration {
                 latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
             }
         }
-        List<HealthReport> words = new ArrayList<>();
-        words.add(new HealthReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
+        List<HealthReport> reports = new ArrayList<>();
+        reports.add(new HealthReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                words.add(new HealthReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+                reports.add(new HealthReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
             }
         });
-        return words;
+        return reports;
     }
 
-    /** Changes are told on the thread of all events, with the view of the moment. */
+    /** Publishes health changes on the event thread, with the cluster view at the time of publication. */
     private record HealthEventPublisher(Executor eventExecutor, ClusterState cluster, ClusterEvents events)
             implements HealthListener {
 
@@ -130,11 +130,11 @@ class HaFailureConfiguration {
             publish(() -> events.sickTaskDetected(task));
         }
 
-        private void publish(Runnable news) {
+        private void publish(Runnable notification) {
             try {
-                eventExecutor.execute(news);
+                eventExecutor.execute(notification);
             } catch (RejectedExecutionException e) {
-                // This node is closing, and nobody listens any more.
+                // The node is shutting down, so the event can be dropped.
             }
         }
     }

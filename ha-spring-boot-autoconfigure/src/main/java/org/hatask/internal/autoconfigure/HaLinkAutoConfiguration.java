@@ -37,7 +37,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.web.context.WebApplicationContext;
 
-/** The connections between nodes. */
+/** Configures the links between nodes. */
 @AutoConfiguration(after = HaCoordinationAutoConfiguration.class)
 @EnableConfigurationProperties(HaProperties.class)
 public class HaLinkAutoConfiguration {
@@ -47,7 +47,7 @@ public class HaLinkAutoConfiguration {
         return new TaskReceiver(registrar::registry, codec, executor);
     }
 
-    /** Made when it is needed: what it names may not be where tests run. */
+    /** Is lazy, because the configured certificates may not exist where tests run. */
     @Bean
     @Lazy
     LinkTls haLinkTls(HaProperties properties, ObjectProvider<SslBundles> bundles, Environment environment) {
@@ -103,7 +103,7 @@ public class HaLinkAutoConfiguration {
                 defaults.flushTimeout());
     }
 
-    /** Between nodes of one process: nobody else can come in. */
+    /** Connects nodes within one process, without a network port. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(MemoryNetwork.class)
     static class MemoryLinkConfiguration {
@@ -119,14 +119,17 @@ public class HaLinkAutoConfiguration {
         }
     }
 
-    /** Where other nodes' links are accepted in applications on a servlet container. */
+    /** Accepts links in servlet applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingBean(MemoryNetwork.class)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(ServerContainer.class)
     static class ServletLinkConfiguration {
 
-        /** Before every other filter: the link proves who speaks by itself, so nobody needs to let it through. */
+        /**
+         * Runs before all other filters. A link authenticates itself, so the application's security rules need no
+         * exception for links.
+         */
         @Bean
         FilterRegistrationBean<LinkServer> haLinkServer(LinkTransport transport) {
             FilterRegistrationBean<LinkServer> registration = new FilterRegistrationBean<>(new LinkServer(transport));
@@ -147,7 +150,7 @@ public class HaLinkAutoConfiguration {
         }
     }
 
-    /** Where they are accepted in reactive applications. */
+    /** Accepts links in WebFlux applications. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingBean(MemoryNetwork.class)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
@@ -166,7 +169,7 @@ public class HaLinkAutoConfiguration {
 
         @Bean
         LinkServerAdapter haLinkServerAdapter(@Value("${spring.webflux.base-path:}") String base) {
-            // As WebFlux itself reads it, with a slash before it and none behind.
+            // Normalize the path as WebFlux does: a leading slash and no trailing slash.
             String bare = StringUtils.trimTrailingCharacter(StringUtils.trimLeadingCharacter(base.strip(), '/'), '/');
             return new LinkServerAdapter.NettyAdapter(bare.isEmpty() ? "" : "/" + bare);
         }

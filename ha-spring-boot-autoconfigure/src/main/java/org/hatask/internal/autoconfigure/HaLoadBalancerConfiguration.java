@@ -10,9 +10,9 @@ import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.context.annotation.Bean;
 
 /**
- * The child context of Spring Cloud LoadBalancer for our service id. Not a {@code @Configuration} and never scanned, so
- * that the application's own services are not balanced over our nodes. A user's configuration for our service id is
- * registered before this one.
+ * Configures Spring Cloud LoadBalancer's child context for the service {@code ha-task}. This class is not a {@code
+ * @Configuration} and is never scanned, so that the application's own services are not balanced over the nodes. An
+ * application's configuration for the same service is registered first.
  */
 class HaLoadBalancerConfiguration {
 
@@ -22,7 +22,9 @@ class HaLoadBalancerConfiguration {
         return new CandidateSupplier();
     }
 
-    /** Replaced by a user's own bean in a configuration given with {@code @LoadBalancerClient("ha-task")}. */
+    /**
+     * Backs off if the application defines a balancer in a configuration for {@code @LoadBalancerClient("ha-task")}.
+     */
     @Bean
     @ConditionalOnMissingBean(value = ReactorServiceInstanceLoadBalancer.class, search = SearchStrategy.CURRENT)
     ReactorServiceInstanceLoadBalancer taskLoadBalancer(Strategies strategies) {

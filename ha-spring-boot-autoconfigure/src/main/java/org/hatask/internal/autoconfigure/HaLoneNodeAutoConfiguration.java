@@ -16,8 +16,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 
 /**
- * What makes a node a cluster of its own ({@code ha.enabled=false}): all that nodes share is in the memory of its process. Tests of
- * clusters bring the first three themselves, the same for several nodes.
+ * Configures a standalone node ({@code ha.enabled=false}), which keeps the coordination store, the links and the task
+ * store in memory. Cluster tests supply these three beans themselves and share them between several nodes.
  */
 @AutoConfiguration(
         before = {

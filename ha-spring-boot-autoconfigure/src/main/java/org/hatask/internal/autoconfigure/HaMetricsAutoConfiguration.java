@@ -30,7 +30,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.util.function.SingletonSupplier;
 
-/** What can be measured, where the application has a registry for meters. */
+/** Configures the metrics if the application has a {@link MeterRegistry}. */
 @AutoConfiguration(
         after = HaAutoConfiguration.class,
         afterName = {
@@ -43,14 +43,17 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnBean({Dispatcher.class, MeterRegistry.class})
 public class HaMetricsAutoConfiguration {
 
-    /** The engine, which this is a part of, may be needed by what customises the registry: so that is looked up late. */
+    /**
+     * Looks up the registry lazily, because a registry customizer may depend on the engine, which depends on this
+     * bean.
+     */
     @Bean
     @ConditionalOnMissingBean(TaskObserver.class)
     TaskTimers haTaskTimers(ObjectProvider<MeterRegistry> registry) {
         return new TaskTimers(SingletonSupplier.of(registry::getObject));
     }
 
-    /** What our observations would be measured by is measured already, and cheaper. */
+    /** Suppresses the meters that observations would create. {@link TaskTimers} measures the same at a lower cost. */
     @Bean
     static MeterFilter haNoMetersOfObservations() {
         return MeterFilter.deny(id -> TaskObservations.isMeterOfObservation(id.getName()));

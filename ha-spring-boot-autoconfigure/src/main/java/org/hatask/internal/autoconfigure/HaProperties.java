@@ -20,6 +20,7 @@ import org.hatask.internal.failure.FailureSettings;
 import org.hatask.internal.jdbc.TableName;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.zookeeper.EnsembleSettings;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -28,31 +29,31 @@ import org.springframework.boot.context.properties.bind.Name;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Settings of HA Task.
+ * Configuration properties of HA Task.
  *
- * @param enabled whether this node belongs to a cluster; if not, it is one of its own, in memory, and finds nobody else. Default in tests
- *     with Spring Boot's @SpringBootTest is false
- * @param cluster name of the cluster; nodes with the same name and the same ZooKeeper or database belong together. Default is
- *     spring.application.name, else the application's main class
- * @param topology how roles are given to nodes
- * @param standby how far a backup is started, with the topology primary-backup
- * @param node this node
- * @param election how the master is found
- * @param coordination by what nodes find each other and elect their master
- * @param zookeeper the ZooKeeper by which they do, where it is one
- * @param jdbc what concerns all that is kept in the application's database
- * @param dispatch how calls are carried out
- * @param failureDetection when a node is judged sick
- * @param executor threads for the calls of other nodes
+ * @param enabled whether this node joins a cluster. If false, the node runs standalone and keeps all state in memory.
+ *     Defaults to false in a @SpringBootTest
+ * @param cluster name of the cluster. Nodes with the same name and the same ZooKeeper or database form one cluster.
+ *     Defaults to spring.application.name, or else to the application's main class
+ * @param topology how roles are assigned to nodes
+ * @param standby how much of a backup node is started in the primary-backup topology
+ * @param node identity and capabilities of this node
+ * @param election election of the master
+ * @param coordination store for membership and election
+ * @param zookeeper connection to ZooKeeper
+ * @param jdbc settings for all tables in the application's database
+ * @param dispatch routing, timeouts and retries of calls
+ * @param failureDetection thresholds for marking a node as sick
+ * @param executor threads that execute calls from other nodes
  * @param link connections between nodes
- * @param security who may take part
- * @param fence what keeps masters of the past out of the application's database
- * @param taskStore where durable tasks are kept
- * @param durable how durable tasks are executed
- * @param metrics what is measured
- * @param console the page for operators
- * @param groups masters beside the cluster's, by name of the group
- * @param tasks overrides of the annotation, by task name
+ * @param security keys that authenticate nodes
+ * @param fence database check that rejects writes of former masters
+ * @param taskStore store for durable tasks
+ * @param durable execution of durable tasks
+ * @param metrics collection of metrics
+ * @param console web page for operators
+ * @param groups additional masterships, by group name
+ * @param tasks overrides of the annotation's attributes, by task name
  */
 @ConfigurationProperties("ha")
 public record HaProperties(
@@ -86,12 +87,13 @@ public record HaProperties(
                 topology == Topology.CLUSTER || election.strategy() == null || election.strategy() == Strategy.MANUAL,
                 "ha.election.strategy",
                 election.strategy(),
-                "manual or left out with ha.topology=" + name(topology) + ", where the operator decides who is master");
+                "manual or left out with ha.topology=" + name(topology)
+                        + ", because an operator chooses the master in this topology");
         require(
                 standby == Standby.WARM || topology == Topology.PRIMARY_BACKUP,
                 "ha.standby",
                 name(standby),
-                "left out unless ha.topology=primary-backup: only there nodes stand by");
+                "left out unless ha.topology=primary-backup, the only topology with standby nodes");
         // A node with ha.enabled=false stores nothing.
         if (enabled && taskStore.encrypt()) {
             require(
@@ -113,7 +115,7 @@ public record HaProperties(
         tasks = Map.copyOf(tasks);
     }
 
-    /** Returns the encryption of the JDBC task store. A generated development key is never used for it. */
+    /** Returns the encryption of the JDBC task store. A generated development key is never used for encryption. */
     Encryption taskEncryption() {
         Encryption.Mode mode = !taskStore.encrypt()
                 ? Encryption.Mode.OFF
@@ -127,18 +129,18 @@ public record HaProperties(
                                 .toList());
     }
 
-    /** While one develops and tests, unless it is said. */
+    /** Returns the configured value. The default is true for a standalone node and with the development server. */
     boolean warnsOfChangedArguments() {
-        Boolean said = dispatch.warnOfChangedArguments();
-        return said != null
-                ? said
+        Boolean configured = dispatch.warnOfChangedArguments();
+        return configured != null
+                ? configured
                 : !enabled
                         || coordination.type() == CoordinationProperties.Type.ZOOKEEPER
                                 && !zookeeper.isExternal()
                                 && zookeeper.embedded().ensemble().isEmpty();
     }
 
-    /** How many masters groups have; null where an operator alone decides who is master, and there is only one. */
+    /** Returns the number of partitions by group, or null with manual election, which has only one master. */
     @Nullable
     Map<String, Integer> partitions() {
         if (topology != Topology.CLUSTER || strategy() == Strategy.MANUAL) {
@@ -149,66 +151,75 @@ public record HaProperties(
         return partitions;
     }
 
-    /** As it is configured; but where it is alone nobody else could execute anything. */
+    /**
+     * Returns the properties of this node. A standalone node is always eligible and accepts tasks, because no other
+     * node exists.
+     */
     NodeProperties ownNode() {
         return enabled ? node : new NodeProperties(node.id(), node.host(), true, true, node.weight(), node.zone());
     }
 
-    /** What a role that was written means here. */
-    Role role(Role written) {
+    /** Returns the effective role of a task in this topology. */
+    Role role(Role declared) {
         if (topology == Topology.PRIMARY_BACKUP) {
             return Role.MASTER;
         }
-        return enabled || written != Role.WORKER ? written : Role.ANY;
+        return enabled || declared != Role.WORKER ? declared : Role.ANY;
     }
 
-    /** Who becomes master, by configuration or by the topology. */
+    /** Returns the configured election strategy, or the default of the topology. */
     public Strategy strategy() {
         Strategy configured = election.strategy();
         return configured != null ? configured : topology == Topology.CLUSTER ? Strategy.LEADER_LATCH : Strategy.MANUAL;
     }
 
-    /** A constant as it is written in configuration. */
+    /** Returns the spelling of a constant in configuration files. */
     static String name(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** How roles are given to nodes. */
+    /** How roles are assigned to nodes. */
     public enum Topology {
         /** One elected master, all others workers; a new master is elected automatically. */
         CLUSTER,
         /** One master that the operator chooses, all others workers. */
         MASTER_SLAVE,
-        /** One primary that the operator chooses and that executes everything; the others stand by. */
+        /** An operator chooses one primary, which executes all tasks. The other nodes stand by. */
         PRIMARY_BACKUP
     }
 
-    /** How far a backup is started. */
+    /** How much of a backup node is started. */
     public enum Standby {
-        /** Fully; promotion only changes its role. */
+        /** All beans are started. A promotion only changes the role. */
         WARM,
-        /** All but the beans marked with {@link org.hatask.PrimaryOnly}, which promotion starts. */
+        /** Beans marked with {@link org.hatask.PrimaryOnly} are started only on promotion. */
         COLD
     }
 
-    /** How the master is found. */
+    /** How the master is elected. */
     public enum Strategy {
-        /** Curator's LeaderLatch: the node that has waited longest. */
+        /** The node that has waited longest becomes master, as with Curator's LeaderLatch. */
         LEADER_LATCH,
-        /** The live node with the smallest id, which takes over when it returns; ids compare by their numbers. */
+        /**
+         * The live node with the smallest id is master, and takes over again after a restart. Numbers in ids are
+         * compared numerically.
+         */
         LOWEST_NODE_ID,
-        /** Whom the operator has appointed. */
+        /** An operator appoints the master. */
         MANUAL
     }
 
     /**
-     * @param id stable name of this node, the same after a restart. Default is host and port
-     * @param host name or address under which other nodes reach this one. Default is the loopback address while ZooKeeper
-     *     is on this machine, else the first address that is not loopback
+     * Properties of this node.
+     *
+     * @param id name of this node, which must stay the same after a restart. Defaults to host and port
+     * @param host host name or address at which other nodes reach this node. Defaults to server.address if set, to the
+     *     loopback address if all nodes are on this machine, and otherwise to the first non-loopback address
      * @param masterEligible whether this node may become master
-     * @param acceptsTasks whether this node executes tasks; if not, it only calls
-     * @param weight share of the work relative to other nodes, at least 1; for weighted and consistent-hash
-     * @param zone where the node stands, such as a data centre; calls prefer nodes of their own
+     * @param acceptsTasks whether this node executes tasks. If false, the node only calls tasks on other nodes
+     * @param weight share of the work relative to other nodes, at least 1. Used by the strategies weighted and
+     *     consistent-hash
+     * @param zone location of the node, such as a data center. Calls prefer nodes in the caller's zone
      */
     public record NodeProperties(
             @Nullable String id,
@@ -242,12 +253,14 @@ public record HaProperties(
     }
 
     /**
-     * @param strategy who becomes master. Default is leader-latch, and manual in the topologies master-slave and
-     *     primary-backup, which allow no other
-     * @param waitTime how long a call waits for a node that can take it, such as a master during an election. Should be longer
-     *     than the ZooKeeper session
-     * @param crashTakeover whether a node whose process is gone, so that connections to it are refused, loses its mastership and its
-     *     durable tasks at once instead of at the end of its session
+     * Properties of the election.
+     *
+     * @param strategy how the master is elected. Defaults to leader-latch. The topologies master-slave and
+     *     primary-backup always use manual
+     * @param waitTime how long a call waits for an eligible node, for example for a master during an election. Should
+     *     be longer than the session timeout
+     * @param crashTakeover whether a crashed node, detected by refused connections, loses its mastership and its
+     *     durable tasks immediately instead of when its session expires
      */
     public record ElectionProperties(
             @Nullable Strategy strategy,
@@ -260,17 +273,21 @@ public record HaProperties(
     }
 
     /**
-     * @param partitions into how many parts its keys are divided, each with a master of its own; for tasks with a parameter
-     *     marked as MasterKey. The same on every node
+     * Properties of a group.
+     *
+     * @param partitions number of partitions into which the group's keys are divided. Each partition has its own
+     *     master. Applies to tasks with a MasterKey parameter and must be the same on every node
      */
     public record GroupProperties(@DefaultValue("1") int partitions) {}
 
     /**
-     * @param type what it is
-     * @param dataSource name of the data source's bean, for jdbc. Default is the only one, or the primary one
-     * @param table where the cluster is kept, for jdbc; with its schema before a dot where it needs one. The name of the table of
-     *     sessions begins with it
-     * @param sessionTimeout after which a silent node is given up, for jdbc
+     * Properties of the coordination store.
+     *
+     * @param type store that the nodes use for membership and election
+     * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
+     * @param table name of the coordination table, for type jdbc, optionally as schema.table. Also the prefix of the
+     *     session table's name
+     * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster, for type jdbc
      */
     public record CoordinationProperties(
             @DefaultValue("zookeeper") Type type,
@@ -278,7 +295,7 @@ public record HaProperties(
             @DefaultValue("ha_coordination") String table,
             @DefaultValue("6s") Duration sessionTimeout) {
 
-        /** By what nodes find each other. */
+        /** The kind of coordination store. */
         public enum Type {
             /** ZooKeeper, see ha.zookeeper. */
             ZOOKEEPER,
@@ -297,7 +314,9 @@ public record HaProperties(
     }
 
     /**
-     * @param initializeSchema in which databases the tables that are missing are made at the start
+     * Properties of all tables in the application's database.
+     *
+     * @param initializeSchema databases in which missing tables are created at startup
      */
     public record JdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {
 
@@ -306,22 +325,26 @@ public record HaProperties(
         }
     }
 
-    /** In which databases tables are made. */
+    /** The databases in which missing tables are created. */
     public enum InitializeSchema {
-        /** In H2. In others your migrations make them. */
+        /** Only H2. In other databases, the application's migrations must create the tables. */
         EMBEDDED,
-        /** In all. The user of the data source must be allowed to. */
+        /** All databases. The database user needs the permission to create tables. */
         ALWAYS
     }
 
     /**
-     * @param connectString servers of an external ensemble, for example zk1:2181,zk2:2181,zk3:2181. Empty means an
-     *     embedded server
-     * @param sessionTimeout after which ZooKeeper gives a silent node up; at least three ticks
+     * Properties of ZooKeeper.
+     *
+     * @param connectString servers of an external ensemble, for example zk1:2181,zk2:2181,zk3:2181. If empty, an
+     *     embedded server is used
+     * @param sessionTimeout time without a heartbeat after which ZooKeeper expires a node's session. At least three
+     *     ticks
      * @param tickTime tickTime of the external ensemble. Embedded servers choose their own
-     * @param connectionTimeout how long one attempt to connect may take
-     * @param auth digest credentials user:password; with them only this application can read and write its nodes
-     * @param embedded servers inside this application
+     * @param connectionTimeout timeout of one connection attempt
+     * @param auth digest credentials as user:password. If set, only clients with these credentials can read and write
+     *     the cluster's znodes
+     * @param embedded servers that run inside this application
      */
     public record ZooKeeperProperties(
             @Nullable String connectString,
@@ -358,27 +381,30 @@ public record HaProperties(
                     "ha.zookeeper.session-timeout",
                     sessionTimeout,
                     "at least three ticks of the ZooKeeper servers. Raise it, or set ha.zookeeper.tick-time, which is "
-                            + tickTime + ", to the tickTime of your servers if that is shorter");
+                            + Durations.format(tickTime) + ", to the tickTime of your servers if that is shorter");
             require(auth == null || auth.contains(":"), "ha.zookeeper.auth", "(hidden)", "of the form user:password");
             require(
                     isBlank(connectString) || embedded.ensemble().isEmpty(),
                     "ha.zookeeper.connect-string",
                     connectString,
-                    "left out when ha.zookeeper.embedded.ensemble is set: it is one or the other");
+                    "left out when ha.zookeeper.embedded.ensemble is set, because the two properties exclude "
+                            + "each other");
         }
 
-        /** Whether an external ensemble is configured. */
+        /** Returns whether an external ensemble is configured. */
         boolean isExternal() {
             return !isBlank(connectString);
         }
     }
 
     /**
-     * @param ensemble peers of an embedded quorum, as nodeId@host[:clientPort:peerPort:electionPort]; the ports
-     *     default to 2181, 2888 and 3888. Each named node hosts one peer
-     * @param remoteClients whether the peers of the embedded quorum accept clients from other machines, which nodes
-     *     that host no peer need. Otherwise their client ports listen on loopback
-     * @param dataDir where the embedded server keeps its data, over restarts too
+     * Properties of embedded ZooKeeper servers.
+     *
+     * @param ensemble peers of an embedded quorum, as nodeId@host[:clientPort:peerPort:electionPort]. The ports
+     *     default to 2181, 2888 and 3888. Each listed node hosts one peer
+     * @param remoteClients whether the peers accept clients from other machines. Required if some nodes host no peer.
+     *     If false, the client ports listen on the loopback address
+     * @param dataDir directory in which the embedded server keeps its data across restarts
      * @param port port of the embedded development server on the loopback address
      */
     public record EmbeddedProperties(
@@ -397,14 +423,17 @@ public record HaProperties(
     }
 
     /**
-     * @param timeout longest time of one attempt, unless the task says otherwise
-     * @param balance how one of several nodes is chosen, unless the task says otherwise
-     * @param preferZone whether nodes of this node's zone come first while there are any; matters only where ha.node.zone is
-     *     set, and not to consistent-hash
-     * @param retryBudget attempts beyond the first that all calls of this node together may cause, in per cent of the calls
-     * @param retryBudgetMinimum such attempts per second that are there however few calls are made
-     * @param warnOfChangedArguments whether to tell in the log, once for each, which arguments a method changes: its caller never sees
-     *     that. Takes time in every call that is executed on its own node; without it, it is on with the development server only
+     * Properties of the dispatch of calls.
+     *
+     * @param timeout timeout of one attempt, unless the task sets its own
+     * @param balance load balancing strategy, unless the task sets its own
+     * @param preferZone whether calls prefer available nodes in the caller's zone. Has no effect without ha.node.zone
+     *     or with consistent-hash
+     * @param retryBudget maximum number of retries of this node, as a percentage of its calls
+     * @param retryBudgetMinimum retries per second that are allowed regardless of the number of calls
+     * @param warnOfChangedArguments whether to log a warning, once per argument, when a task modifies an argument. The
+     *     caller never sees such a change. The check slows down local calls. Defaults to true only with the
+     *     development server or ha.enabled=false
      */
     public record DispatchProperties(
             @DefaultValue("10m") Duration timeout,
@@ -435,7 +464,7 @@ public record HaProperties(
                     "zero or more, a number of attempts per second");
         }
 
-        /** The budget as a share: 0.2 for 20 %. */
+        /** Returns the retry budget as a fraction: 0.2 for 20%. */
         double retryShare() {
             return share(retryBudget);
         }
@@ -447,14 +476,15 @@ public record HaProperties(
     }
 
     /**
-     * The defaults are those of an online system that answers within 500 ms on average.
+     * Properties of failure detection. The defaults suit an online system that responds within 500ms on average.
      *
-     * @param slowAfter an attempt that takes longer counts as slow, unless the task says otherwise
-     * @param badRate percentage of the answers within the window that are slow or missing from which on a node is sick
-     * @param window how far back answers count, in whole seconds
-     * @param minimumCalls fewer answers within the window decide nothing
-     * @param quarantine how long a sick node gets no work before it is probed; doubles with every failed return, up to 5m
-     * @param maxEjected share of the living nodes that may be left out at the same time, in percent
+     * @param slowAfter duration after which an attempt counts as slow, unless the task sets its own
+     * @param badRate percentage of slow or missing responses within the window at which a node is marked as sick
+     * @param window length of the sliding window of responses, in whole seconds
+     * @param minimumCalls minimum number of responses within the window before a node can be marked as sick
+     * @param quarantine how long a sick node gets no tasks before being probed. Doubles after every failed recovery,
+     *     up to 5m
+     * @param maxEjected maximum percentage of the live nodes that may be excluded at the same time
      */
     public record FailureDetectionProperties(
             @DefaultValue("1s") Duration slowAfter,
@@ -501,9 +531,12 @@ public record HaProperties(
     }
 
     /**
-     * @param threads how many calls of other nodes to one task run at the same time; all tasks share twice as many. Default is
-     *     eight per processor, at least 16
-     * @param queueCapacity how many more of it may wait; beyond that they are refused and go to other nodes
+     * Properties of the executor.
+     *
+     * @param threads maximum number of concurrent calls from other nodes to one task. All tasks together share twice
+     *     as many threads. Defaults to eight per processor, and at least 16
+     * @param queueCapacity maximum number of calls to one task that wait for a thread. Further calls are refused and
+     *     go to other nodes
      */
     public record ExecutorProperties(
             @Nullable Integer threads, @DefaultValue("1000") int queueCapacity) {
@@ -521,7 +554,9 @@ public record HaProperties(
     }
 
     /**
-     * @param durableRefresh how long the figures of the task store are good before a scrape asks it again
+     * Properties of the metrics.
+     *
+     * @param durableRefresh how long the task counts are cached before a scrape queries the task store again
      */
     public record MetricsProperties(@DefaultValue("10s") Duration durableRefresh) {
 
@@ -535,18 +570,23 @@ public record HaProperties(
     }
 
     /**
-     * @param enabled whether there is a page at /ha that shows what /actuator/ha knows, on the port of the actuator
+     * Properties of the console.
+     *
+     * @param enabled whether to serve a web page at /ha, on the actuator's port, that displays the data of
+     *     /actuator/ha
      */
     public record ConsoleProperties(@DefaultValue("false") boolean enabled) {}
 
     /**
-     * @param lease how long a node that the task store does not hear of keeps the durable tasks it has. A node that leaves the
-     *     cluster without notice loses them earlier
-     * @param concurrency how many durable tasks of one name a node executes at the same time while there are no others; several names
-     *     share up to twice as many. ha.executor.threads is the upper limit. Default is two fifths of the
-     *     connection pool (4 with a pool of 10), or ha.executor.threads if there is no pool
-     * @param pollInterval how often a node looks for durable tasks that are due
-     * @param retention how long durable tasks are kept once they are over
+     * Properties of durable tasks.
+     *
+     * @param lease how long a node keeps its claimed tasks without renewing its lease in the task store. A node that
+     *     drops out of the cluster loses its tasks earlier
+     * @param concurrency maximum number of durable tasks of one name that a node executes at the same time. Several
+     *     names share up to twice as many slots. Limited by ha.executor.threads. Defaults to two fifths of the
+     *     connection pool (4 with a pool of 10), or to ha.executor.threads if there is no pool
+     * @param pollInterval how often a node polls the store for due tasks
+     * @param retention how long finished tasks are kept
      */
     public record DurableProperties(
             @DefaultValue("15s") Duration lease,
@@ -583,12 +623,16 @@ public record HaProperties(
     }
 
     /**
-     * @param heartbeatInterval how often nodes give a sign of life; three missing ones mean that the other node is dead
-     * @param connectTimeout how long connecting and proving the cluster key may take
-     * @param maxMessageSize largest message, which bounds arguments and results
-     * @param maxWaiting bytes of calls and answers that a node keeps for one other while no third needs any; beyond that it is
-     *     busy. Default is a sixteenth of the heap, and at least one message
-     * @param ssl how links are opened to nodes with TLS
+     * Properties of the links between nodes.
+     *
+     * @param heartbeatInterval time between two heartbeats. After three missed heartbeats, the other node is
+     *     considered unreachable
+     * @param connectTimeout timeout for connecting and authenticating with the cluster key
+     * @param maxMessageSize maximum size of a message, which limits arguments and results
+     * @param maxWaiting maximum total size of the calls and responses that this node buffers for one other node, if no
+     *     third node needs buffer space. Beyond this size, the other node counts as busy. Defaults to a sixteenth of
+     *     the heap, and at least one message
+     * @param ssl TLS settings of outgoing links
      */
     public record LinkProperties(
             @DefaultValue("1s") Duration heartbeatInterval,
@@ -614,21 +658,25 @@ public record HaProperties(
     }
 
     /**
-     * @param bundle SSL bundle whose trust material judges the certificates of other nodes and whose key is shown to those that
-     *     ask for one. With it, links are opened by TLS only. Default is what the server has in server.ssl
+     * TLS properties of outgoing links.
+     *
+     * @param bundle name of the SSL bundle that verifies the certificates of other nodes and provides the client
+     *     certificate. If set, links require TLS. Defaults to the settings in server.ssl
      */
     public record LinkSsl(@Nullable String bundle) {}
 
     /**
-     * @param key secret of the cluster, the same on every node: at least 32 random bytes, in Base64. May be left out only
-     *     where all nodes are on one machine
-     * @param acceptedKeys further keys with which other nodes may prove themselves: the next one, before it becomes the key,
-     *     and the last one, until no node uses it any more
+     * Properties of the cluster key.
+     *
+     * @param key shared secret of the cluster, the same on every node: at least 32 random bytes in Base64. Optional
+     *     only if all nodes are on one machine
+     * @param acceptedKeys additional keys with which other nodes may authenticate during a key rotation: the next key
+     *     before the switch, and the previous key until no node uses that key
      */
     public record SecurityProperties(
             @Nullable String key, @DefaultValue List<String> acceptedKeys) {
 
-        /** More would be no rotation, and each costs a little with every link. */
+        /** A rotation needs no more keys, and each key slows down the handshake of every link. */
         private static final int MAX_ACCEPTED = 4;
 
         public SecurityProperties {
@@ -653,7 +701,7 @@ public record HaProperties(
             });
         }
 
-        /** The key's bytes, or null where none is configured. */
+        /** Returns the decoded key, or null if none is configured. */
         byte @Nullable [] keyBytes() {
             return key == null ? null : SecretCheck.bytes(key);
         }
@@ -662,7 +710,7 @@ public record HaProperties(
             return acceptedKeys.stream().map(SecretCheck::bytes).toList();
         }
 
-        /** Never the keys themselves. */
+        /** Hides the keys. */
         @Override
         public String toString() {
             return "Security[key=" + (key == null ? "none" : "(hidden)") + ", acceptedKeys=" + acceptedKeys.size()
@@ -671,7 +719,9 @@ public record HaProperties(
     }
 
     /**
-     * @param table where the fence keeps the highest epoch that wrote; with its schema before a dot where it needs one
+     * Properties of the fence.
+     *
+     * @param table name of the table that records the highest epoch that has written, optionally as schema.table
      */
     public record FenceProperties(@DefaultValue("ha_fence") String table) {
 
@@ -681,17 +731,19 @@ public record HaProperties(
     }
 
     /**
-     * @param type which store
-     * @param dataSource name of the data source's bean, for jdbc. Default is the only one, or the primary one
-     * @param table where tasks are kept, for jdbc; with its schema before a dot where it needs one. The names of the other
-     *     tables begin with it
-     * @param maxPayload most characters of the arguments of a task, of its result and of its checkpoint, one counted as a byte;
-     *     for jdbc and memory
-     * @param statementTimeout how long one statement may take, for jdbc
-     * @param encrypt whether to encrypt and authenticate the values of tasks in the database with ha.security.key. The store
-     *     zookeeper always does
-     * @param acceptUnencrypted whether a node that encrypts also runs and encrypts unencrypted tasks. Set it only while
-     *     encryption is turned on or off, because anyone who can write to the tables can submit such a task
+     * Properties of the task store.
+     *
+     * @param type store for durable tasks
+     * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
+     * @param table name of the task table, for type jdbc, optionally as schema.table. Also the prefix of the other
+     *     tables' names
+     * @param maxPayload maximum size of a task's arguments, of its result and of its checkpoint, for the types jdbc
+     *     and memory. One character counts as one byte
+     * @param statementTimeout timeout of one SQL statement, for type jdbc
+     * @param encrypt whether to encrypt and authenticate the values of tasks in the database with ha.security.key. The
+     *     ZooKeeper store always encrypts
+     * @param acceptUnencrypted whether a node that encrypts also runs and encrypts unencrypted tasks. Use only while
+     *     turning encryption on or off, because anyone who can write to the tables can submit such a task
      */
     public record TaskStoreProperties(
             @DefaultValue("zookeeper") Type type,
@@ -702,13 +754,13 @@ public record HaProperties(
             boolean encrypt,
             boolean acceptUnencrypted) {
 
-        /** Which store. */
+        /** The kind of task store. */
         public enum Type {
-            /** That of this process, which forgets them when it ends; for tests and for one node. */
+            /** The memory of this process. Tasks are lost when the process stops. For tests and single nodes. */
             MEMORY,
-            /** The cluster's ZooKeeper; for few and small tasks. */
+            /** The cluster's ZooKeeper. For a small number of small tasks. */
             ZOOKEEPER,
-            /** The application's database, in whose transactions tasks are submitted. */
+            /** The application's database. Submitting a task joins the caller's transaction. */
             JDBC
         }
 
@@ -747,9 +799,11 @@ public record HaProperties(
                 "letters, digits, dots, colons, hyphens and underscores, starting with a letter or digit");
     }
 
-    private static void require(boolean good, String property, @Nullable Object value, String expected) {
-        if (!good) {
-            throw new IllegalArgumentException(property + " is '" + value + "' but must be " + expected + ".");
+    private static void require(boolean valid, String property, @Nullable Object value, String expected) {
+        if (!valid) {
+            throw new IllegalArgumentException(
+                    property + " is '" + (value instanceof Duration duration ? Durations.format(duration) : value)
+                            + "' but must be " + expected + ".");
         }
     }
 }

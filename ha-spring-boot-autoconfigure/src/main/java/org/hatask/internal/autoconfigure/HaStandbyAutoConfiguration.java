@@ -28,7 +28,7 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 import reactor.core.publisher.Mono;
 
-/** Cold standby: what is marked lives only on the primary. With any other topology nothing of it exists. */
+/** Configures cold standby, in which {@code @PrimaryOnly} beans exist only on the primary. */
 @AutoConfiguration(after = HaAutoConfiguration.class)
 @ConditionalOnProperty(prefix = "ha", name = "enabled", matchIfMissing = true)
 @Conditional(HaStandbyAutoConfiguration.OnColdStandby.class)
@@ -46,7 +46,9 @@ public class HaStandbyAutoConfiguration {
                 context, marked, ShutdownDeadline.drainTimeout(environment), Clock.systemUTC(), System::nanoTime);
     }
 
-    /** A request that needs a bean of the primary is for another node: service unavailable, unless the application says else. */
+    /**
+     * Responds with 503 to a request that needs a bean of the primary, unless the application handles the exception.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HandlerExceptionResolver.class)
     static class ServletStandbyConfiguration {
@@ -67,12 +69,12 @@ public class HaStandbyAutoConfiguration {
         }
     }
 
-    /** The same in reactive applications. */
+    /** Responds with 503 to a WebFlux request that needs a bean of the primary. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     static class ReactiveStandbyConfiguration {
 
-        /** Before the handler that answers whatever is left with an error page. */
+        /** Runs before Spring Boot's default handler, which renders an error page for every exception. */
         @Bean
         @Order(-2)
         WebExceptionHandler haStandbyExceptionHandler() {
@@ -82,7 +84,10 @@ public class HaStandbyAutoConfiguration {
         }
     }
 
-    /** Asked before there are beans, so it reads the properties as they stand; that they are valid is checked elsewhere. */
+    /**
+     * Matches cold standby. Conditions run before beans exist, so this class reads the environment directly. {@link
+     * HaProperties} validates the values later.
+     */
     static final class OnColdStandby extends SpringBootCondition {
 
         @Override
@@ -91,14 +96,16 @@ public class HaStandbyAutoConfiguration {
             try {
                 return isConfigured(context.getEnvironment())
                         ? ConditionOutcome.match(message.because("the backup's beans are not started"))
-                        : ConditionOutcome.noMatch(message.because("nobody stands by cold"));
+                        : ConditionOutcome.noMatch(message.because("cold standby is not configured"));
             } catch (BindException e) {
                 return ConditionOutcome.noMatch(message.because("ha.topology or ha.standby is invalid"));
             }
         }
 
         /**
-         * @throws BindException when a property that decides is invalid
+         * Returns whether cold standby is configured.
+         *
+         * @throws BindException if {@code ha.topology} or {@code ha.standby} is invalid
          */
         static boolean isConfigured(Environment environment) {
             Binder binder = Binder.get(environment);

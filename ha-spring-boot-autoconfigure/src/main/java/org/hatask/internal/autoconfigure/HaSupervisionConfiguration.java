@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 class HaSupervisionConfiguration {
 
-    /** Depends on the node and the task manager, so it starts after them and stops before them. */
+    /** Depends on the node and the task manager, so that the supervisor starts after them and stops before them. */
     @Bean
     Supervisor haSupervisor(
             List<Supervised> beans,
@@ -35,7 +35,8 @@ class HaSupervisionConfiguration {
         List<Supervised> parts = new ArrayList<>();
         parts.add(store.loop());
         parts.addAll(beans);
-        // The order of a shutdown. Every step has a time limit, because the failed part may not answer.
+        // These steps follow the order of a shutdown. Every step has a time limit, because the failed part may not
+        // respond.
         List<Runnable> leave = List.of(durable::onEngineFailure, node::stop, durable::close, coordination::close);
         return new Supervisor(
                 parts,

@@ -26,12 +26,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Puts the interceptor of tasks before every bean that has some, as its outermost advice: a call first finds its node, and
- * transactions and the like begin there.
+ * Adds the task interceptor to every bean that has tasks. The interceptor is the outermost advice, so a call is
+ * dispatched first, and other advice such as a transaction starts on the executing node.
  */
 final class HaTaskBeanPostProcessor implements BeanPostProcessor {
 
-    /** What calls go through. Destroyed only after all beans that have tasks, and so after whoever calls these to the last. */
+    /**
+     * The beans that calls pass through. They are destroyed after all beans with tasks, and therefore after all
+     * callers of those beans.
+     */
     private static final List<String> ENGINE = List.of("haDispatcher", "haTasks");
 
     private final ConfigurableListableBeanFactory beans;
@@ -48,14 +51,15 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         this.engine = SingletonSupplier.of(engine);
     }
 
-    /** Remembers the answer, as it takes time to look at all methods of all beans. */
+    /** Returns whether the type has tasks. The result is cached, because scanning all methods of all beans is slow. */
     boolean hasTasks(Class<?> type) {
         return hasTasks.computeIfAbsent(type, TaskDefinitionFactory::hasTasks);
     }
 
     /**
-     * The class behind the bean's proxies. A repository or a client is made from an interface alone, which nothing behind the proxy
-     * implements: there it is the proxy's. Null when neither has tasks.
+     * Returns the class that declares the bean's tasks, or null if the bean has none. This is usually the target
+     * class. For a repository or client that is generated from an interface, only the proxy class has the task
+     * methods.
      */
     private @Nullable Class<?> typeWithTasks(Object bean) {
         Class<?> target = AopUtils.getTargetClass(bean);
@@ -80,13 +84,16 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         return intercepted(bean, beanName, target, new HaTaskInterceptor(tasks, engine));
     }
 
-    /** The tasks are those of the proxy, which dispatches them; only firings of a schedule come here without it. */
+    /**
+     * Processes the target of a scoped proxy. The proxy dispatches the tasks, so only scheduled invocations, which
+     * bypass the proxy, need an interceptor here.
+     */
     private Object behindScopedProxy(Object bean, String proxyName, Class<?> target) {
         Map<Method, TaskDefinition> tasks = definitions.get().definitions(proxyName, target);
         if (!TaskRegistrar.isIntercepted(beans.getBean(proxyName))) {
             throw new InvalidTaskException(
                     "Bean '" + proxyName + "' of " + target.getName()
-                            + " has tasks, but what it is declared as hides them" + " from its scoped proxy.",
+                            + " has tasks, but its declared type hides them from its scoped proxy.",
                     "Let its @Bean method return " + target.getName() + " or an interface with @HaTask methods.");
         }
         if (tasks.values().stream().noneMatch(TaskDefinition::scheduled)) {
@@ -104,13 +111,13 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
             return newProxy(bean, interceptor);
         } catch (AopConfigException e) {
             throw new InvalidTaskException(
-                    "Bean '" + beanName + "' of " + target.getName() + " has tasks but no proxy can stand before it: "
+                    "Bean '" + beanName + "' of " + target.getName() + " has tasks but cannot be proxied: "
                             + e.getMessage() + ".",
                     "Make the class neither final nor private, or let it implement an interface with its tasks.");
         }
     }
 
-    /** Class proxies as everywhere in Spring Boot; interface proxies only before what cannot have a subclass. */
+    /** Creates a class proxy, as Spring Boot does by default, or an interface proxy for a final class. */
     private Object newProxy(Object bean, MethodInterceptor interceptor) {
         ProxyFactory factory = new ProxyFactory();
         if (Modifier.isFinal(bean.getClass().getModifiers())) {

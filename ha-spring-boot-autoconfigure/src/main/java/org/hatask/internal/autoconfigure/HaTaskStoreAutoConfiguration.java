@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** Where durable tasks are kept. */
+/** Configures the store for durable tasks, unless the application defines its own. */
 @AutoConfiguration(
         after = HaCoordinationAutoConfiguration.class,
         afterName = {
@@ -96,13 +96,16 @@ public class HaTaskStoreAutoConfiguration {
         static class Chosen {}
     }
 
-    /** Where nothing is said of it, in the database that the nodes coordinate by. */
+    /**
+     * Without {@code ha.task-store.type}, nodes that coordinate through a database also store their tasks in a
+     * database.
+     */
     @Configuration(proxyBeanMethods = false)
     @Conditional(OnNoTaskStoreType.class)
     @ConditionalOnBean(JdbcCoordinationStore.class)
     static class DefaultJdbcTaskStoreConfiguration {
 
-        /** Made when it is first needed: never, where there is no durable task. */
+        /** Is lazy, because an application without durable tasks needs no store. */
         @Bean
         @Lazy
         @DependsOnDatabaseInitialization

@@ -5,11 +5,11 @@ import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.GrowingPool;
 
 /**
- * The engine's threads in one bean: as beans of their own, executors would replace the application's default executor.
+ * Holds the engine's executors. If they were separate beans, they would replace the application's default executor.
  *
- * @param events one thread, so that what changes in the cluster is told in order
- * @param duties one thread, on which what a master does beside tasks is taken up and laid down
- * @param callbacks goes on with calls that hold no thread, and runs what the application hangs on their futures
+ * @param events a single thread, so that cluster events are published in order
+ * @param duties a single thread that starts and stops the master's duties on promotion and demotion
+ * @param callbacks continues asynchronous calls and runs the application's callbacks on their futures
  */
 record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService callbacks) implements AutoCloseable {
 

@@ -11,7 +11,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.util.function.SingletonSupplier;
 
-/** What can be traced, where the application has a registry for observations. */
+/** Configures tracing if the application has an {@link ObservationRegistry}. */
 @AutoConfiguration(
         after = {HaAutoConfiguration.class, HaMetricsAutoConfiguration.class},
         afterName = {
@@ -22,7 +22,10 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnBean({Dispatcher.class, ObservationRegistry.class})
 public class HaTracingAutoConfiguration {
 
-    /** The engine, which this is a part of, may be needed by what customises the registry: so that is looked up late. */
+    /**
+     * Looks up the registry lazily, because a registry customizer may depend on the engine, which depends on this
+     * bean.
+     */
     @Bean
     TaskObservations haTaskObservations(ConfigurableListableBeanFactory beans) {
         return new TaskObservations(

@@ -12,12 +12,12 @@ import org.springframework.core.Ordered;
 import org.springframework.util.ClassUtils;
 
 /**
- * Ends the start of an application whose Spring Boot, starter of HA Task and Spring Cloud do not fit together, before the first
- * class that is missing does so with a long trace.
+ * Fails the startup with a clear message if the versions of Spring Boot, Spring Cloud and the HA Task starter are
+ * incompatible. Otherwise the first missing class would cause an obscure error.
  */
 final class HaVersions implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
-    /** What goes together. The releases of Spring Cloud are those that its own page names for each Spring Boot. */
+    /** The compatible combinations. The Spring Cloud releases come from Spring Cloud's compatibility table. */
     private enum SupportedVersion {
         BOOT_3_5(
                 "3.5",
@@ -50,10 +50,10 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
         private final String cloudCommons;
         private final String cloud;
 
-        SupportedVersion(String boot, String starter, String brings, String cloudCommons, String cloud) {
+        SupportedVersion(String boot, String starter, String adapterClass, String cloudCommons, String cloud) {
             this.boot = boot;
             this.starter = starter;
-            this.adapterClass = brings;
+            this.adapterClass = adapterClass;
             this.cloudCommons = cloudCommons;
             this.cloud = cloud;
         }
@@ -66,11 +66,11 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
         ClassLoader classes = HaVersions.class.getClassLoader();
         check(
                 SpringBootVersion.getVersion(),
-                brings -> ClassUtils.isPresent(brings, classes),
+                adapterClass -> ClassUtils.isPresent(adapterClass, classes),
                 verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null);
     }
 
-    /** Before all others that want something of the environment. */
+    /** Runs before all other listeners of the environment. */
     @Override
     public int getOrder() {
         return Ordered.HIGHEST_PRECEDENCE;
@@ -85,38 +85,41 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     }
 
     /**
-     * @param isPresent whether a class is on the class path
-     * @param cloudCommons version of Spring Cloud Commons; null when it is unknown or not to be checked
-     * @throws IncompatibleVersionException when something does not fit
+     * Checks that the versions are compatible.
+     *
+     * @param isPresent tests whether a class is on the class path
+     * @param cloudCommons the version of Spring Cloud Commons; null to skip its check
+     * @throws IncompatibleVersionException if a version is incompatible
      */
     static void check(String boot, Predicate<String> isPresent, @Nullable String cloudCommons) {
-        SupportedVersion fit = Arrays.stream(SupportedVersion.values())
+        SupportedVersion supported = Arrays.stream(SupportedVersion.values())
                 .filter(known -> boot.startsWith(known.boot + "."))
                 .findFirst()
                 .orElse(null);
-        if (fit == null) {
+        if (supported == null) {
             throw new IncompatibleVersionException(
-                    "HA Task does not know Spring Boot " + boot + ".",
+                    "HA Task does not support Spring Boot " + boot + ".",
                     "Use one of these: "
                             + Arrays.stream(SupportedVersion.values())
                                     .map(known -> known.boot + " (with " + known.starter + ")")
                                     .collect(Collectors.joining(", "))
                             + ".");
         }
-        if (!isPresent.test(fit.adapterClass)) {
+        if (!isPresent.test(supported.adapterClass)) {
             throw new IncompatibleVersionException(
-                    "This starter of HA Task is for another Spring Boot than " + boot + ".",
-                    "Replace it by org.hatask:" + fit.starter + ".");
+                    "This HA Task starter does not support Spring Boot " + boot + ".",
+                    "Replace it with org.hatask:" + supported.starter + ".");
         }
-        if (cloudCommons != null && !cloudCommons.startsWith(fit.cloudCommons + ".")) {
+        if (cloudCommons != null && !cloudCommons.startsWith(supported.cloudCommons + ".")) {
             throw new IncompatibleVersionException(
-                    "Spring Cloud Commons " + cloudCommons + " does not fit Spring Boot " + boot + ".",
-                    "Import org.springframework.cloud:spring-cloud-dependencies:" + fit.cloud
-                            + " in your dependency management, or a later release for Spring Boot " + fit.boot + ".");
+                    "Spring Cloud Commons " + cloudCommons + " is not compatible with Spring Boot " + boot + ".",
+                    "Import org.springframework.cloud:spring-cloud-dependencies:" + supported.cloud
+                            + " in your dependency management, or a later release for Spring Boot " + supported.boot
+                            + ".");
         }
     }
 
-    /** Versions that do not fit together. */
+    /** Thrown at startup for incompatible versions. */
     static final class IncompatibleVersionException extends HaException {
 
         IncompatibleVersionException(String problem, String cure) {

@@ -4,12 +4,13 @@ import org.hatask.internal.link.LinkTransport;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Closes the links that other nodes opened, before the web server closes its connections, which would cut answers that are still on
- * their way. The node has left already. Its own links last until the beans that call tasks are destroyed.
+ * Closes incoming links before the web server closes its connections, which would cut off responses in transit. The
+ * node has already left the cluster at that point. Outgoing links stay open until the beans that call tasks are
+ * destroyed.
  */
 final class LinkClosing implements SmartLifecycle {
 
-    /** Of Spring Boot's graceful shutdown of web servers, whose end lies another 1024 below. */
+    /** The phase of Spring Boot's graceful shutdown. The web server stops 1024 phases lower. */
     private static final int GRACEFUL_SHUTDOWN = SmartLifecycle.DEFAULT_PHASE - 1024;
 
     private final int phase;
@@ -21,12 +22,15 @@ final class LinkClosing implements SmartLifecycle {
         this.transport = transport;
     }
 
-    /** When the server has let its last request finish, whose calls may need them. */
+    /** Closes the links after the last web request has finished, because the calls of a request may need the links. */
     static LinkClosing afterRequests(LinkTransport transport) {
         return new LinkClosing(GRACEFUL_SHUTDOWN - 512, transport);
     }
 
-    /** For a server that takes them for requests, and would wait for their end. */
+    /**
+     * Closes the links before the graceful shutdown, for a server that treats a link as a request and would wait for
+     * the link to finish.
+     */
     static LinkClosing beforeRequestsEnd(LinkTransport transport) {
         return new LinkClosing(GRACEFUL_SHUTDOWN + 1, transport);
     }

@@ -5,17 +5,23 @@ import jakarta.websocket.server.ServerContainer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.WebApplicationContext;
 
-/** How links of other nodes come into this application. Asked when its web server listens. */
+/**
+ * Describes how the application's web server accepts links from other nodes. The methods are called once the server is
+ * running.
+ */
 interface LinkServerAdapter {
 
-    /** Why none can, and what to change, as the end of a sentence; null when they can. */
+    /**
+     * Returns why the server cannot accept links and how to fix that, as the end of a sentence. Returns null if the
+     * server accepts links.
+     */
     @Nullable
     String unsupportedReason(EmbeddedServer.RunningServer server);
 
-    /** The path below which the application answers; empty for the root. */
+    /** Returns the application's base path, which is empty for the root. */
     String path();
 
-    /** Where servlets run. */
+    /** The adapter for servlet containers. */
     record ServletAdapter(WebApplicationContext context) implements LinkServerAdapter {
 
         @Override
@@ -23,9 +29,9 @@ interface LinkServerAdapter {
             return servlets().getAttribute(ServerContainer.class.getName()) != null
                     ? null
                     : server.name()
-                            + " has no WebSocket support here: exclude all web servers but one from the class path, since"
-                            + " Spring Boot sets it up for one of them alone; or add spring-boot-starter-websocket, or the"
-                            + " WebSocket module of the container";
+                            + " has no WebSocket support. Keep only one web server on the class path, because Spring "
+                            + "Boot configures WebSocket for only one; or add spring-boot-starter-websocket or the "
+                            + "container's WebSocket module";
         }
 
         @Override
@@ -36,16 +42,16 @@ interface LinkServerAdapter {
         private ServletContext servlets() {
             ServletContext servlets = context.getServletContext();
             if (servlets == null) {
-                throw new IllegalStateException("A web server listens, but there is no servlet context");
+                throw new IllegalStateException("The web server is running, but there is no servlet context");
             }
             return servlets;
         }
     }
 
     /**
-     * Where WebFlux runs on Netty.
+     * The adapter for WebFlux, which accepts links only on Netty.
      *
-     * @param path empty for the root
+     * @param path the base path; empty for the root
      */
     record NettyAdapter(String path) implements LinkServerAdapter {
 
@@ -54,7 +60,7 @@ interface LinkServerAdapter {
             return server.isNetty()
                     ? null
                     : "WebFlux runs on " + server.name()
-                            + ", where links are not accepted: use spring-boot-starter-reactor-netty";
+                            + ", which does not accept links. Use spring-boot-starter-reactor-netty";
         }
     }
 }

@@ -11,8 +11,9 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
 
 /**
- * The TLS of the links that this node opens: {@code ha.link.ssl.bundle}, else the server's own, else the Java platform's. Written
- * at the start and by whoever reloads the bundle; a dial sees the newest.
+ * Supplies the TLS settings of outgoing links: {@code ha.link.ssl.bundle}, else the web server's settings, else the
+ * JVM's defaults. The startup thread and the thread that reloads the bundle write the settings. Each new link reads
+ * the latest value.
  */
 final class LinkTls implements Supplier<ClientTls> {
 
@@ -38,9 +39,9 @@ final class LinkTls implements Supplier<ClientTls> {
 
     private void useBundle(String name, @Nullable SslBundles bundles, boolean required) {
         if (bundles == null) {
-            throw new IllegalStateException(
-                    "SSL bundle '" + name + "' is to be used, but there are no SSL bundles: do not"
-                            + " exclude Spring Boot's SslAutoConfiguration.");
+            throw new IllegalStateException("SSL bundle '" + name
+                    + "' is configured, but the application has no SSL bundles. Do not exclude Spring Boot's "
+                    + "SslAutoConfiguration.");
         }
         current = client(bundles.getBundle(name), required);
         bundles.addBundleUpdateHandler(name, reloaded -> {
@@ -49,7 +50,8 @@ final class LinkTls implements Supplier<ClientTls> {
                 log.info("New links use the reloaded SSL bundle '{}'", name);
             } catch (RuntimeException e) {
                 log.error(
-                        "SSL bundle '{}' was reloaded but cannot be used; links go on with what it was before",
+                        "SSL bundle '{}' was reloaded but cannot be used. Links keep using the previous version. "
+                                + "Check the bundle's files",
                         name,
                         e);
             }

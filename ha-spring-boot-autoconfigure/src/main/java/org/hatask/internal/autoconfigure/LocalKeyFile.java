@@ -11,7 +11,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
 
-/** A key that the first process makes and all others of the same user read. Nobody else can do either. */
+/**
+ * A key file that the first process creates and all other processes of the same user read. Other users have no access.
+ */
 final class LocalKeyFile {
 
     private static final int KEY_BYTES = 32;
@@ -23,28 +25,28 @@ final class LocalKeyFile {
         this.directory = directory;
     }
 
-    /** The key in Base64. Of several processes that start at once, all get the same. */
+    /** Returns the key in Base64. Processes that start concurrently all get the same key. */
     String readOrCreate() throws IOException {
         Files.createDirectories(directory);
         Path file = directory.resolve(NAME);
-        // Java makes temporary files that only their owner can read.
-        Path own = Files.createTempFile(directory, "new", ".key");
+        // Java creates temporary files that only their owner can read.
+        Path temporary = Files.createTempFile(directory, "new", ".key");
         try {
-            Files.writeString(own, newKey());
-            link(file, own);
-            requirePrivate(file, own);
+            Files.writeString(temporary, newKey());
+            link(file, temporary);
+            requirePrivate(file, temporary);
             return Files.readString(file);
         } finally {
-            Files.deleteIfExists(own);
+            Files.deleteIfExists(temporary);
         }
     }
 
-    /** Either the whole file appears, or the one that is there stays. */
-    private static void link(Path file, Path own) throws IOException {
+    /** Publishes the complete file atomically, without replacing an existing file. */
+    private static void link(Path file, Path temporary) throws IOException {
         try {
-            Files.createLink(file, own);
+            Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException e) {
-            // Another process was here before.
+            // Another process has created the file first.
         }
     }
 
@@ -54,22 +56,22 @@ final class LocalKeyFile {
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    /** The directory may be one where others write, too: then the file may be a stranger's. */
-    private static void requirePrivate(Path file, Path own) throws IOException {
+    /** Checks owner and permissions, because another user may have created the file in a shared directory. */
+    private static void requirePrivate(Path file, Path temporary) throws IOException {
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
-                || !Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(own))) {
-            throw new IOException(file + " belongs to somebody else");
+                || !Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(temporary))) {
+            throw new IOException(file + " is not a regular file owned by the current user");
         }
         PosixFileAttributeView view =
                 Files.getFileAttributeView(file, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         if (view == null) {
-            return; // On Windows the home directory is its user's alone.
+            return; // On Windows, only the owner can access the home directory.
         }
         for (PosixFilePermission permission : view.readAttributes().permissions()) {
             if (!permission.name().startsWith("OWNER_")) {
-                throw new IOException("others may open " + file + " ("
+                throw new IOException("other users can access " + file + " ("
                         + PosixFilePermissions.toString(view.readAttributes().permissions())
-                        + "): delete it, then a new one is made");
+                        + "). Delete the file, and a new one is created at the next start");
             }
         }
     }

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Waits until a node that is alone leads itself, which takes a moment: whoever uses the application finds it so from the start. It depends
- * on the node's own life cycle, and so follows it.
+ * Delays the startup until a standalone node has become master, so that the application never sees a cluster without a
+ * master. This bean depends on the node lifecycle and therefore starts after the node.
  */
 final class LoneNodeStart implements SmartLifecycle {
 
@@ -35,8 +35,9 @@ final class LoneNodeStart implements SmartLifecycle {
 
     @Override
     public void start() {
-        log.info("ha.enabled=false, as in any @SpringBootTest that does not set it: this node is a cluster of its own."
-                + " It leads and runs all schedules, whatever other instances of the application do");
+        log.info("ha.enabled=false (the default in a @SpringBootTest): this node is a cluster of its own. "
+                + "It is the master and runs all schedules, regardless of other instances of the "
+                + "application");
         loop.execute(this::checkPromoted);
         promoted.completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();

@@ -8,7 +8,10 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells once that nodes of a cluster share no durable tasks, as each keeps its own in memory. On the thread of the cluster's events. */
+/**
+ * Warns once if a cluster of several nodes uses the memory task store, which the nodes cannot share. Runs on the event
+ * thread.
+ */
 final class MemoryStoreWarning implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(MemoryStoreWarning.class);
@@ -16,7 +19,11 @@ final class MemoryStoreWarning implements ClusterListener {
     private final Supplier<TaskRegistry> registry;
     private boolean warned;
 
-    /** @param registry the tasks of this node, known when it joins */
+    /**
+     * Creates the listener.
+     *
+     * @param registry supplies the tasks of this node, which are available once the node has joined
+     */
     MemoryStoreWarning(Supplier<TaskRegistry> registry) {
         this.registry = registry;
     }
@@ -29,8 +36,9 @@ final class MemoryStoreWarning implements ClusterListener {
                 && registry.get().all().stream().anyMatch(TaskDefinition::isStored)) {
             warned = true;
             log.warn(
-                    "ha.task-store.type is memory, and the cluster has {} members: each keeps durable tasks of its own, which no"
-                            + " other sees or takes over, and which end with it. Set ha.task-store.type to zookeeper or jdbc",
+                    "ha.task-store.type is memory, and the cluster has {} members. Each node keeps its own "
+                            + "durable tasks, which no other node can take over and which are lost when the node stops."
+                            + " Set ha.task-store.type to zookeeper or jdbc",
                     after.members().size());
         }
     }

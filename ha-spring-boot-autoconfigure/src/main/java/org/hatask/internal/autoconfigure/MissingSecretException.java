@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 
-/** A node that would be open to strangers does not start. */
+/** Thrown at startup if a missing secret would give unauthorized clients access to the cluster. */
 final class MissingSecretException extends HaException {
 
     private static final String KEY = "\n    ha.security.key, or HA_SECURITY_KEY, from: openssl rand -base64 32";
@@ -15,18 +15,17 @@ final class MissingSecretException extends HaException {
         super(problem, "Set on every node, to the same value:" + secrets, cause);
     }
 
-    /** @param lacksKey whether there is no key */
-    static MissingSecretException of(CoordinationEndpoint place, boolean lacksKey) {
+    static MissingSecretException of(CoordinationEndpoint endpoint, boolean lacksKey) {
         return new MissingSecretException(
-                "The nodes of this cluster may be on several machines, since they find each other at " + place.address()
-                        + ", and nothing keeps strangers out there.",
-                (lacksKey ? KEY : "") + (place.isUnauthenticated() ? ZOOKEEPER : ""),
+                "A secret is missing. The nodes of this cluster may be on several machines, because they "
+                        + "coordinate at " + endpoint.address() + ", so unauthorized clients could join the cluster.",
+                (lacksKey ? KEY : "") + (endpoint.isUnauthenticated() ? ZOOKEEPER : ""),
                 null);
     }
 
     static MissingSecretException forKeyFile(Path directory, Exception cause) {
         return new MissingSecretException(
-                "The key by which the nodes of this machine know each other cannot be kept in " + directory + ": "
+                "The key that authenticates the nodes of this machine cannot be stored in " + directory + ": "
                         + cause.getMessage() + ".",
                 KEY,
                 cause);

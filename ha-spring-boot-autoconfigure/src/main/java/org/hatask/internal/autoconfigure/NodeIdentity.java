@@ -22,7 +22,10 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
-/** Who this node is: known from the start but for the port, which the web server tells. */
+/**
+ * Determines the id, incarnation and address of this node. The port is available only after the web server has
+ * started.
+ */
 final class NodeIdentity {
 
     private static final Logger log = LoggerFactory.getLogger(NodeIdentity.class);
@@ -35,9 +38,6 @@ final class NodeIdentity {
     private final Instant startedAt = Instant.now();
     private final String id;
 
-    /**
-     * @param allOnThisMachine whether all nodes are
-     */
     NodeIdentity(HaProperties.NodeProperties properties, boolean allOnThisMachine, ApplicationContext context) {
         this.properties = properties;
         this.context = context;
@@ -63,14 +63,14 @@ final class NodeIdentity {
         if (allOnThisMachine) {
             return "127.0.0.1";
         }
-        InetUtilsProperties wanted =
+        InetUtilsProperties inetProperties =
                 Binder.get(environment).bindOrCreate("spring.cloud.inetutils", InetUtilsProperties.class);
-        try (InetUtils addresses = new InetUtils(wanted)) {
+        try (InetUtils addresses = new InetUtils(inetProperties)) {
             return addresses.findFirstNonLoopbackHostInfo().getIpAddress();
         }
     }
 
-    /** Whether nobody can reach these servers but from this machine. */
+    /** Returns whether all servers in the connect string are loopback addresses. */
     static boolean isLoopback(String connectString) {
         return Arrays.stream(connectString.replaceFirst("/.*", "").split(","))
                 .map(server -> server.strip().replaceFirst(":\\d+$", ""))
@@ -78,47 +78,51 @@ final class NodeIdentity {
     }
 
     /**
-     * With a random port, and where there is no web server to give one, no name is the same after a restart: so the incarnation is as
-     * good as any.
+     * Returns the configured id, or host and port. With a random port or without a web server, no stable id exists, so
+     * the incarnation replaces the port.
      */
     private String id(HaProperties.NodeProperties properties, Environment environment) {
         if (StringUtils.hasText(properties.id())) {
             return properties.id();
         }
         String port = environment.getProperty("server.port", "8080");
-        boolean named = context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null && !port.equals("0");
-        return host.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (named ? port : incarnation.substring(0, 8));
+        boolean hasFixedPort =
+                context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null && !port.equals("0");
+        return host.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
     }
 
     String id() {
         return id;
     }
 
-    /** This node before its web server listens. */
+    /** Returns the node's description for the time before the web server has started. */
     Node provisional() {
         return node(URI.create("http://" + host), properties.masterEligible(), properties.acceptsTasks());
     }
 
-    /** This node as others see it. Where nobody can reach it, it only calls. */
+    /**
+     * Returns the description that other nodes see. A node that accepts no links is neither eligible as master nor
+     * accepts tasks.
+     */
     Node complete() {
         EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
         EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
         if (context.getBeanProvider(MemoryPort.class).getIfAvailable() != null) {
             return node(inMemory(server), properties.masterEligible(), properties.acceptsTasks());
         }
-        LinkServerAdapter door =
+        LinkServerAdapter adapter =
                 context.getBeanProvider(LinkServerAdapter.class).getIfAvailable();
-        String closed = unreachableReason(server, door);
-        if (closed != null || server == null || door == null) {
-            String sentence = "Node {} only calls tasks on other nodes, executes none and is never master, since {}";
+        String reason = unreachableReason(server, adapter);
+        if (reason != null || server == null || adapter == null) {
+            String message = "Node {} only calls tasks on other nodes, executes none and is never master, because {}";
             if (properties.acceptsTasks()) {
-                log.warn(sentence + ". If that is meant, say so with ha.node.accepts-tasks=false", id, closed);
+                log.warn(message + ". If that is intended, set ha.node.accepts-tasks=false", id, reason);
             } else {
-                log.info(sentence, id, closed);
+                log.info(message, id, reason);
             }
             return node(URI.create("http://" + bracketed(host)), false, false);
         }
-        return node(uri(server, door.path()), properties.masterEligible(), properties.acceptsTasks());
+        return node(uri(server, adapter.path()), properties.masterEligible(), properties.acceptsTasks());
     }
 
     private URI uri(EmbeddedServer.RunningServer server, String path) {
@@ -126,7 +130,7 @@ final class NodeIdentity {
         return URI.create(scheme + "://" + bracketed(host) + ":" + server.port() + path);
     }
 
-    /** Other nodes of this process need no server to reach it; but each has an address of its own. */
+    /** Returns a unique address. Nodes in the same process need no server to reach each other. */
     private URI inMemory(EmbeddedServer.@Nullable RunningServer server) {
         return server != null && server.port() > 0
                 ? uri(server, "")
@@ -134,15 +138,15 @@ final class NodeIdentity {
     }
 
     private static @Nullable String unreachableReason(
-            EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter door) {
+            EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter adapter) {
         if (server == null || server.port() < 0) {
-            return "it has no web server that listens: add spring-boot-starter-web or spring-boot-starter-webflux";
+            return "it has no running web server. Add spring-boot-starter-web or spring-boot-starter-webflux";
         }
-        return door != null
-                ? door.unsupportedReason(server)
+        return adapter != null
+                ? adapter.unsupportedReason(server)
                 : "its web server " + server.name()
-                        + " accepts no links: use a servlet container with WebSocket support, or WebFlux on Netty"
-                        + " (spring-boot-starter-reactor-netty)";
+                        + " accepts no links. Use a servlet container with WebSocket support, or WebFlux on Netty "
+                        + "(spring-boot-starter-reactor-netty)";
     }
 
     private static String bracketed(String host) {
@@ -163,13 +167,13 @@ final class NodeIdentity {
                 .withVersion(version());
     }
 
-    /** That of the application's load-balanced clients, unless the node has one of its own. */
+    /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */
     private @Nullable String zone() {
         String own = properties.zone();
         return own != null ? own : context.getEnvironment().getProperty("spring.cloud.loadbalancer.zone");
     }
 
-    /** Spring Boot takes it from the jar's manifest, unless it is set. */
+    /** Returns the application's version, which Spring Boot reads from the jar's manifest by default. */
     private @Nullable String version() {
         String version = context.getEnvironment().getProperty("spring.application.version");
         return StringUtils.hasText(version) ? OneLine.of(version, MAX_VERSION_LENGTH) : null;

@@ -10,20 +10,20 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Who hears of observations. The actuator makes meters of them all, also where nothing is traced, and local calls would cost
- * several times as much for meters that are not wanted.
+ * Decides whether task observations are needed. The actuator creates meters from all observations, even without
+ * tracing. Those meters are redundant and would make local calls several times slower.
  */
 final class ObservationListeners {
 
     private static final String METERS = "io.micrometer.core.instrument.observation.MeterObservationHandler";
-    /** By its names in Spring Boot 3 and 4. */
+    /** The names of the customizer interface in Spring Boot 3 and 4. */
     private static final List<String> CUSTOMIZERS = List.of(
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationRegistryCustomizer",
             "org.springframework.boot.micrometer.observation.autoconfigure.ObservationRegistryCustomizer");
 
     private ObservationListeners() {}
 
-    /** The application's registry; one that does nothing where only meters would be made. */
+    /** Returns the application's registry, or a no-op registry if observations would only create meters. */
     static ObservationRegistry registry(ConfigurableListableBeanFactory beans) {
         ClassLoader loader = beans.getBeanClassLoader();
         boolean mayBeMetersOnly = ClassUtils.isPresent(METERS, loader) && !hasCustomizers(beans, loader);
@@ -32,14 +32,14 @@ final class ObservationListeners {
                 : beans.getBean(ObservationRegistry.class);
     }
 
-    /** They may add handlers that are no beans. */
+    /** Returns whether customizers exist, which may add handlers that are not beans. */
     private static boolean hasCustomizers(ListableBeanFactory beans, @Nullable ClassLoader loader) {
         return CUSTOMIZERS.stream()
                 .filter(name -> ClassUtils.isPresent(name, loader))
                 .anyMatch(name -> beans.getBeanNamesForType(ClassUtils.resolveClassName(name, loader)).length > 0);
     }
 
-    /** Loaded only where there is what it knows. */
+    /** Is loaded only if Micrometer's meter classes are on the class path. */
     private static final class MeterHandlers {
 
         static boolean areTheOnlyHandlers(ListableBeanFactory beans) {

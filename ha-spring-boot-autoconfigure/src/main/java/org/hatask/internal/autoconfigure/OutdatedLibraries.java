@@ -35,7 +35,11 @@ final class OutdatedLibraries implements ApplicationListener<ApplicationPrepared
         }
     }
 
-    /** @param versionOf returns the version of the jar that contains a class, or null if that is unknown */
+    /**
+     * Returns the warning, or empty if all libraries are up to date.
+     *
+     * @param versionOf returns the version of the jar that contains a class, or null if the version is unknown
+     */
     static Optional<String> warning(String boot, Function<String, @Nullable String> versionOf) {
         List<String> outdated = new ArrayList<>();
         String zooKeeper = versionOf.apply(ZOOKEEPER);

@@ -16,25 +16,25 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Ends the start at a property below {@code ha} that does not exist: a misspelt one would have no effect, and a node would go by a default
- * that nobody chose. So would a switch that is neither true nor false. What is below {@code ha.tasks} is looked at when the tasks are
- * known, see {@link TaskPropertyCheck}.
+ * Fails the startup for an unknown property below {@code ha}, because a misspelled property would silently leave the
+ * default in effect. Also rejects switches that are neither true nor false. {@link TaskPropertyCheck} checks the
+ * properties below {@code ha.tasks} later.
  */
 final class PropertyNameCheck implements ApplicationListener<ApplicationContextInitializedEvent> {
 
     private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
 
-    /** They decide which beans there are, and for those conditions "off", "no" and "0" are as good as "true". */
+    /** These properties control bean conditions, which would treat "off", "no" and "0" like "true". */
     private static final List<String> SWITCHES =
             List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
 
     @Override
     public void onApplicationEvent(ApplicationContextInitializedEvent event) {
         ConfigurableEnvironment environment = event.getApplicationContext().getEnvironment();
-        // Those of the process and of its environment may be meant for others, as Spring Boot has it, too.
-        UnboundElementsSourceFilter isOfTheApplication = new UnboundElementsSourceFilter();
+        // Skip system properties and environment variables, as Spring Boot does. They may belong to other programs.
+        UnboundElementsSourceFilter applicationSources = new UnboundElementsSourceFilter();
         ConfigurationPropertySources.get(environment).forEach(source -> {
-            if (source instanceof IterableConfigurationPropertySource known && isOfTheApplication.apply(source)) {
+            if (source instanceof IterableConfigurationPropertySource known && applicationSources.apply(source)) {
                 known.stream().filter(HA::isAncestorOf).forEach(PropertyNameCheck::check);
             }
         });
@@ -69,16 +69,17 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
 
     private static final class InvalidSwitchException extends HaException {
         InvalidSwitchException(String name, String value) {
-            super("The property " + name + " is '" + value + "'.", "Write true or false.", null);
+            super("The property " + name + " is '" + value + "'.", "Set it to true or false.", null);
         }
     }
 
-    /** Nothing has this name. */
+    /** Thrown for a property that HA Task does not have. */
     private static final class UnknownSettingException extends HaException {
         UnknownSettingException(ConfigurationPropertyName property, List<Parameter> known) {
             super(
-                    "The property " + property + " has no effect: HA Task has none of this name.",
-                    "Correct or remove it, or give it another prefix if it is your application's. There are: "
+                    "The property " + property + " has no effect: HA Task has no such property.",
+                    "Correct or remove it, or give it another prefix if it belongs to your application. Valid"
+                            + " names are: "
                             + String.join(
                                     ", ",
                                     known.stream().map(PropertyNameCheck::name).toList())

@@ -12,9 +12,11 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Keeps traffic away until this node has joined, while an operator has drained it, and where the topology says so while it is
- * not the primary. Spring Boot declares the application ready when it has started; this takes it back where there is a reason,
- * and says ready when there is none any more. Its monitor orders the two.
+ * Refuses traffic until this node has joined, while the node is drained, and while the node is a backup. Spring Boot
+ * marks the application as ready after startup. This class revokes that state when necessary and restores the state
+ * afterwards.
+ *
+ * <p>The monitor of this object guards the fields and orders the published changes.
  */
 final class RoleReadiness implements ClusterListener, SmartInitializingSingleton {
 
@@ -27,15 +29,20 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private boolean ready = true;
 
     /**
-     * @param roleTakesTraffic whether this node's role, as it is now, is one that takes traffic
+     * Creates the listener.
+     *
+     * @param roleAcceptsTraffic whether the current role of this node accepts traffic
      */
-    RoleReadiness(ConfigurableApplicationContext context, ClusterState cluster, BooleanSupplier roleTakesTraffic) {
+    RoleReadiness(ConfigurableApplicationContext context, ClusterState cluster, BooleanSupplier roleAcceptsTraffic) {
         this.context = context;
         this.cluster = cluster;
-        this.roleAcceptsTraffic = roleTakesTraffic;
+        this.roleAcceptsTraffic = roleAcceptsTraffic;
     }
 
-    /** Listens behind all listeners that are beans: who keeps the state must have heard of it before it is taken back. */
+    /**
+     * Registers after all listener beans, so that Spring Boot records the ready state before this class revokes the
+     * state.
+     */
     @Override
     public void afterSingletonsInstantiated() {
         context.addApplicationListener(new ApplicationListener<AvailabilityChangeEvent<ReadinessState>>() {
@@ -59,7 +66,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
         update();
     }
 
-    /** Something has changed, or may have. A node that stops has its readiness from Spring Boot. */
+    /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */
     synchronized void update() {
         ClusterView view = cluster.view();
         joined |= view.isJoined();

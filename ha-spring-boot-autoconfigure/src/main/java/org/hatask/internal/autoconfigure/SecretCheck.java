@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Whether a configured key is one that nobody can guess. What random bytes as good as never look like is refused: text,
- * repetitions, sequences.
+ * Rejects keys that could be guessed: short keys, text, repetitions and sequences. Random bytes almost never look like
+ * these.
  */
 final class SecretCheck {
 
@@ -17,7 +17,10 @@ final class SecretCheck {
 
     private SecretCheck() {}
 
-    /** What is wrong with it, as the end of a sentence that does not show it; empty when it is fine. */
+    /**
+     * Returns the problem as the end of a sentence, or empty if the key is acceptable. The text never contains the
+     * key.
+     */
     static Optional<String> problem(String key) {
         if (key.isBlank()) {
             return Optional.of("is blank");
@@ -36,7 +39,7 @@ final class SecretCheck {
             return Optional.of("has " + length + " bytes, which is too short");
         }
         if (isPattern(text) || isPattern(plain)) {
-            return Optional.of("is a sample value or a pattern, which anybody can guess");
+            return Optional.of("is a sample value or a pattern, which can be guessed");
         }
         if (digits == null && (isPrintable(plain) || isWords(text))) {
             return Optional.of("is text rather than random bytes in Base64, which can be guessed");
@@ -45,18 +48,23 @@ final class SecretCheck {
     }
 
     /**
-     * @throws IllegalArgumentException when it is not Base64
+     * Decodes the key.
+     *
+     * @throws IllegalArgumentException if the key is not Base64
      */
     static byte[] bytes(String key) {
         return Base64.getDecoder().decode(key.strip());
     }
 
-    /** As some tools write random bytes. These digits are Base64 by accident, or in it. */
+    /**
+     * Detects hexadecimal digits, which some tools generate. Such a key is valid Base64 by accident, or was encoded a
+     * second time.
+     */
     private static boolean isHexadecimal(String text) {
         return HEXADECIMAL.matcher(text).matches();
     }
 
-    /** Something repeated, or a sequence: the steps from one to the next are the same again and again. */
+    /** Detects repetitions and sequences, in which the differences between neighboring characters repeat. */
     private static boolean isPattern(String text) {
         int steps = text.length() - 1;
         for (int period = 1; period <= text.length() / 2; period++) {
@@ -76,27 +84,30 @@ final class SecretCheck {
     }
 
     /**
-     * Base64 by accident: letters of one case, or words and numbers, in which one small letter follows another, a third are vowels, and
-     * some count up. Of random bytes, one key in a million looks so.
+     * Detects text that is valid Base64 by accident. Indicators are letters of only one case, runs of lowercase
+     * letters, many vowels and ascending characters. About one random key in a million is rejected.
      */
     private static boolean isWords(String text) {
-        long small = text.chars().filter(Character::isLowerCase).count();
-        long capital = text.chars().filter(Character::isUpperCase).count();
-        if (Math.min(small, capital) <= 2) {
+        long lowercase = text.chars().filter(Character::isLowerCase).count();
+        long uppercase = text.chars().filter(Character::isUpperCase).count();
+        if (Math.min(lowercase, uppercase) <= 2) {
             return true;
         }
-        // 32 bytes end with padding. Where there is none, these two may stand between words.
+        // A 32-byte key ends with padding. Without padding, '+' and '/' may be word separators.
         String key = text.endsWith("=") ? text : text.replaceAll("[+/]", "");
-        int signs = 0;
+        int indicators = 0;
         for (int i = 1; i < key.length(); i++) {
-            signs += Character.isLowerCase(key.charAt(i)) && Character.isLetter(key.charAt(i - 1)) ? 1 : 0;
-            signs += "aeiouAEIOU".indexOf(key.charAt(i)) >= 0 ? 1 : 0;
-            signs += step(key, i - 1) == 1 ? 1 : 0;
+            indicators += Character.isLowerCase(key.charAt(i)) && Character.isLetter(key.charAt(i - 1)) ? 1 : 0;
+            indicators += "aeiouAEIOU".indexOf(key.charAt(i)) >= 0 ? 1 : 0;
+            indicators += step(key, i - 1) == 1 ? 1 : 0;
         }
-        return signs >= key.length();
+        return indicators >= key.length();
     }
 
-    /** Or nearly: it may have umlauts. Of random bytes, two in five are printable. */
+    /**
+     * Returns whether nearly all characters are printable ASCII, which tolerates a few accented letters. Only two in
+     * five random bytes are printable.
+     */
     private static boolean isPrintable(String text) {
         long printable = text.chars()
                 .filter(c -> c >= ' ' && c < 0x7f || Character.isWhitespace(c))

@@ -10,15 +10,16 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * The TLS of the application's own web server. In Spring Boot 4 its types are there only with one, and Spring looks at the methods of
- * every bean: so no bean has them.
+ * The TLS settings of the application's web server. Spring Boot 4 provides the {@code Ssl} type only to web
+ * applications, and Spring inspects the methods of every bean. This record therefore keeps the type out of all bean
+ * classes.
  */
 record ServerTls(Ssl settings) {
 
     private static final boolean POSSIBLE =
             ClassUtils.isPresent("org.springframework.boot.web.server.Ssl", ServerTls.class.getClassLoader());
 
-    /** Null when it has none. */
+    /** Returns the settings, or null if the server does not use TLS. */
     static @Nullable ServerTls of(Environment environment) {
         if (!POSSIBLE) {
             return null;
@@ -27,7 +28,7 @@ record ServerTls(Ssl settings) {
         return own != null && Ssl.isEnabled(own) ? new ServerTls(own) : null;
     }
 
-    /** Name of the SSL bundle that it uses, or null when it has settings of its own. */
+    /** Returns the name of the server's SSL bundle, or null if the server is configured without a bundle. */
     @Nullable
     String bundleName() {
         return settings.getBundle();

@@ -75,7 +75,7 @@ final class ShutdownDeadline
     private final Set<String> managed = ConcurrentHashMap.newKeySet();
     private final CountDownLatch phasesEnded = new CountDownLatch(1);
 
-    /** When the drain ends; null until the context starts to close. */
+    /** The end of the drain as a {@link System#nanoTime} value; null until the context starts to close. */
     private volatile @Nullable Long drainEnd;
 
     ShutdownDeadline(ApplicationContext context) {
@@ -108,7 +108,9 @@ final class ShutdownDeadline
         }
     }
 
-    /** Spring reads its timeout whenever it starts to wait for a phase, so the timeout is kept at the remaining time. */
+    /**
+     * Keeps Spring's phase timeout equal to the remaining time. Spring reads the timeout at the start of each phase.
+     */
     private void limitPhases(Object phases, List<AutoCloseable> calls) {
         boolean callsEnded = false;
         try {
@@ -119,8 +121,8 @@ final class ShutdownDeadline
                 if (!callsEnded && millisUntil(CALLS_END) <= 0) {
                     callsEnded = true;
                     log.warn(
-                            "The time for the shutdown is over. Calls of tasks that this node still waits for fail. If they"
-                                    + " need more time, set {}",
+                            "The shutdown deadline has passed. Failing the task calls that this node still waits for."
+                                    + " If they need more time, set {}",
                             PROPERTY);
                     calls.forEach(part -> startClosing(part, "a part of the engine"));
                 }
@@ -173,12 +175,12 @@ final class ShutdownDeadline
         }
     }
 
-    private static Thread startClosing(AutoCloseable part, String what) {
+    private static Thread startClosing(AutoCloseable part, String description) {
         Thread thread = EngineThreads.create("ha-shutdown-close", () -> {
             try {
                 part.close();
             } catch (Exception e) {
-                log.warn("Closing {} failed. The shutdown continues", what, e);
+                log.warn("Closing {} failed. The shutdown continues", description, e);
             }
         });
         thread.start();

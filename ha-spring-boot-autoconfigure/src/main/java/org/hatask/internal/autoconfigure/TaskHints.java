@@ -14,8 +14,8 @@ import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.util.ClassUtils;
 
 /**
- * For applications that are processed ahead of time: tasks are called by reflection, and their arguments and results become JSON.
- * Made by Spring while it processes an application, and never in a running one.
+ * Registers reflection hints for task methods, which are invoked by reflection, and for their parameter and result
+ * types, which are serialized. Spring uses this class only during ahead-of-time processing.
  */
 final class TaskHints implements BeanRegistrationAotProcessor {
 

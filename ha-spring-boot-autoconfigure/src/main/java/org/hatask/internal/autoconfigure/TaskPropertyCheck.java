@@ -13,7 +13,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
 
-/** Finds what is written below {@code ha.tasks} and would have no effect, since Spring Boot ignores what it cannot bind. */
+/**
+ * Rejects properties below {@code ha.tasks} that would have no effect. Spring Boot silently ignores properties that
+ * cannot be bound.
+ */
 final class TaskPropertyCheck {
 
     private static final ConfigurationPropertyName TASKS = ConfigurationPropertyName.of("ha.tasks");
@@ -26,8 +29,10 @@ final class TaskPropertyCheck {
     private TaskPropertyCheck() {}
 
     /**
+     * Checks all property sources.
+     *
      * @param tasks the names of all tasks
-     * @throws InvalidTaskException at the first one
+     * @throws InvalidTaskException for the first invalid property
      */
     static void check(Environment environment, Collection<String> tasks) {
         ConfigurationPropertySources.get(environment).forEach(source -> {
@@ -42,7 +47,7 @@ final class TaskPropertyCheck {
         if (last > NAME + 1 && ATTRIBUTES.contains(property.getElement(NAME + 1, Form.UNIFORM))) {
             return;
         }
-        // Without brackets each dot of the name has begun a new element.
+        // Without brackets, each dot in the task name starts a new element.
         StringBuilder name = new StringBuilder(property.getElement(NAME, Form.UNIFORM));
         for (int i = NAME + 1; i < last; i++) {
             name.append('.').append(property.getElement(i, Form.UNIFORM));

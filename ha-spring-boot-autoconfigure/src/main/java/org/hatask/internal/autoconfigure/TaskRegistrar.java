@@ -27,14 +27,17 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Collects the tasks of all beans once these exist, and ends the start when something is wrong with one. Lazy and prototype
- * beans are looked at by their class alone.
+ * Collects the tasks of all beans after the singletons are created, and fails the startup for an invalid task. Lazy
+ * and prototype beans are inspected by class, without being instantiated.
  */
 final class TaskRegistrar implements SmartInitializingSingleton {
 
     private static final Logger log = LoggerFactory.getLogger(TaskRegistrar.class);
 
-    /** Those in which an application has one bean for all callers; the last is that of beans that only the primary has. */
+    /**
+     * The scopes with one instance for all callers. {@code ha-primary} is the scope of beans that exist only on the
+     * primary.
+     */
     private static final Set<String> SHARED_SCOPES =
             Set.of(BeanDefinition.SCOPE_SINGLETON, "application", "ha-primary");
 
@@ -46,9 +49,10 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private volatile @Nullable TaskRegistry registry;
 
     /**
-     * @param processor has looked at most beans already
-     * @param configuredNames the tasks for which there is configuration
-     * @param environment where that is written
+     * Creates the registrar.
+     *
+     * @param processor has cached for most bean classes whether they have tasks
+     * @param configuredNames the task names that appear below {@code ha.tasks}
      */
     TaskRegistrar(
             ConfigurableListableBeanFactory beans,
@@ -64,7 +68,9 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     }
 
     /**
-     * @throws IllegalStateException before all beans exist
+     * Returns the tasks of this node.
+     *
+     * @throws IllegalStateException if the singletons are not yet created
      */
     TaskRegistry registry() {
         TaskRegistry complete = registry;
@@ -91,7 +97,8 @@ final class TaskRegistrar implements SmartInitializingSingleton {
         for (String name : configuredNames) {
             if (!byName.containsKey(name)) {
                 log.warn(
-                        "There is configuration under ha.tasks.\"[{}]\" but no task of this name; tasks are {}",
+                        "The properties under ha.tasks.\"[{}]\" have no effect, because there is no task of this "
+                                + "name. Known tasks: {}",
                         name,
                         byName.keySet());
             }
@@ -99,7 +106,10 @@ final class TaskRegistrar implements SmartInitializingSingleton {
         registry = new TaskRegistry(byName.values());
     }
 
-    /** Another node executes a task on its own bean of that name, and knows nothing of what this one holds for its caller. */
+    /**
+     * Rejects beans with per-caller state. Another node would execute the task on its own instance, which lacks that
+     * state.
+     */
     private void checkShared(String beanName, Class<?> type) {
         String target = ScopedProxyUtils.getTargetBeanName(beanName);
         String defined = beans.containsBeanDefinition(target) ? target : beanName;
@@ -111,8 +121,9 @@ final class TaskRegistrar implements SmartInitializingSingleton {
                     "Bean '" + beanName + "' of "
                             + ClassUtils.getUserClass(type).getName()
                             + " has tasks but is of the scope '" + scope
-                            + "': what it holds belongs to its caller, and the node that executes a task has none of it.",
-                    "Move the methods with @HaTask to a singleton, and pass what they need as arguments.");
+                            + "'. The state of such a bean belongs to one caller and is not available on the node that "
+                            + "executes the task.",
+                    "Move the methods with @HaTask to a singleton, and pass the required state as arguments.");
         }
     }
 
@@ -123,7 +134,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             String target = ScopedProxyUtils.getTargetBeanName(beanName);
             return beans.containsBean(target) ? AutoProxyUtils.determineTargetClass(beans, target) : type;
         }
-        // Not every proxy with interfaces leaves a note of what is behind it.
+        // Some interface proxies do not record their target class in the bean definition.
         boolean unknown = type == null || Proxy.isProxyClass(type) && type.isInstance(singleton);
         return unknown && singleton != null ? AopUtils.getTargetClass(singleton) : type;
     }
@@ -147,7 +158,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private void checkProxied(String beanName, Collection<TaskDefinition> tasks) {
         Object bean = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
         if (bean instanceof FactoryBean<?> factory) {
-            // What stands under the name is what it makes, such as a scoped proxy.
+            // The bean name refers to the factory's product, such as a scoped proxy.
             bean = factory.isSingleton() ? beans.getBean(beanName) : null;
         }
         if (bean == null) {
@@ -156,10 +167,11 @@ final class TaskRegistrar implements SmartInitializingSingleton {
         if (!isIntercepted(bean)) {
             throw new InvalidTaskException(
                     "Bean '" + beanName + "' of " + bean.getClass().getName()
-                            + " has tasks but calls of them are not intercepted: the bean was made before HA Task could"
-                            + " stand before it, as happens to beans that a BeanPostProcessor or BeanFactoryPostProcessor"
-                            + " depends on, and to singletons registered by hand.",
-                    "Let no post-processor depend on it, or move the annotated method to a bean of its own.");
+                            + " has tasks but calls of them are not intercepted, because the bean was created before HA"
+                            + " Task could proxy it. This happens to dependencies of a BeanPostProcessor or "
+                            + "BeanFactoryPostProcessor, and to manually registered singletons.",
+                    "Remove the post-processor's dependency on the bean, or move the annotated method to a "
+                            + "separate bean.");
         }
         for (TaskDefinition task : tasks) {
             try {

@@ -54,7 +54,7 @@ final class ZooKeeperConfigurations {
                 HaProperties properties,
                 ClusterName cluster,
                 NodeIdentity identity,
-                CoordinationEndpoint place,
+                CoordinationEndpoint endpoint,
                 ClusterKeys keys) {
             HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
             String external = zookeeper.connectString();
@@ -62,7 +62,7 @@ final class ZooKeeperConfigurations {
                 return CoordinationServer.external(zookeeper, external);
             }
             if (zookeeper.embedded().ensemble().isEmpty()) {
-                return CoordinationServer.development(zookeeper, place, keys);
+                return CoordinationServer.development(zookeeper, endpoint, keys);
             }
             Path configured = zookeeper.embedded().dataDir();
             Path dataDir = configured != null
@@ -73,11 +73,14 @@ final class ZooKeeperConfigurations {
 
         @Bean
         ZooKeeperStore haCoordinationStore(
-                HaProperties properties, ClusterName cluster, CoordinationServer server, CoordinationEndpoint place) {
-            if (place.isUnauthenticated() && server.login() == null) {
+                HaProperties properties,
+                ClusterName cluster,
+                CoordinationServer server,
+                CoordinationEndpoint endpoint) {
+            if (endpoint.isUnauthenticated() && server.login() == null) {
                 log.info(
-                        "[{}] no ha.zookeeper.auth is set: whoever reaches ZooKeeper at {} can say who is member and"
-                                + " master, and delete durable tasks",
+                        "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
+                                + " members and the master, and delete durable tasks",
                         cluster.value(),
                         server.connectString());
             }
@@ -113,14 +116,20 @@ final class ZooKeeperConfigurations {
     @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
     static class MissingForCoordination {
 
-        /** A post-processor, so that it fails before any bean reports the missing store as an unsatisfied dependency. */
+        /**
+         * Is declared as a post-processor, so that this failure precedes any unsatisfied dependency on the missing
+         * store.
+         */
         @Bean
         static BeanFactoryPostProcessor haCoordinationModuleCheck() {
             throw new MissingModuleException("ha.coordination.type", "zookeeper, the default");
         }
     }
 
-    /** Without the property, tasks are stored where the nodes coordinate. */
+    /**
+     * Fails only if ZooKeeper is set explicitly. Without the property, tasks use the same technology as the
+     * coordination.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingClass(STORE)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper")

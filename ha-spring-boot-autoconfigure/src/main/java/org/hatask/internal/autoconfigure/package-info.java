@@ -1,4 +1,4 @@
-/** Wires the engine into a Spring Boot application. */
+/** Spring Boot auto-configuration of HA Task: the properties, the startup checks and the beans of the engine. */
 @NullMarked
 package org.hatask.internal.autoconfigure;
 

@@ -33,21 +33,21 @@ class MisfitIT {
     @Test
     void theStarterForSpringBoot3NamesTheOtherOneOn4() throws Exception {
         assertThat(start(with(BOOT_4_2, STARTER + "|" + SPRING_CLOUD, BOOT_3_5)))
-                .contains("This starter of HA Task is for another Spring Boot than 4.2.0.")
-                .contains("Replace it by org.hatask:ha-spring-boot4-starter.");
+                .contains("This HA Task starter does not support Spring Boot 4.2.0.")
+                .contains("Replace it with org.hatask:ha-spring-boot4-starter.");
     }
 
     @Test
     void theStarterForSpringBoot4NamesTheOtherOneOn3() throws Exception {
         assertThat(start(with(BOOT_3_5, STARTER + "|" + SPRING_CLOUD, BOOT_4_2)))
-                .contains("This starter of HA Task is for another Spring Boot than 3.5.16.")
-                .contains("Replace it by org.hatask:ha-spring-boot-starter.");
+                .contains("This HA Task starter does not support Spring Boot 3.5.16.")
+                .contains("Replace it with org.hatask:ha-spring-boot-starter.");
     }
 
     @Test
     void withoutTheBomOfItsSpringCloudAnOlderSpringBootIsToldWhichToImport() throws Exception {
         assertThat(start(with(BOOT_4_1, SPRING_CLOUD, BOOT_4_2)))
-                .contains("does not fit Spring Boot 4.1.3.")
+                .contains("is not compatible with Spring Boot 4.1.3.")
                 .contains("Import org.springframework.cloud:spring-cloud-dependencies:2025.1.5");
     }
 
@@ -60,7 +60,7 @@ class MisfitIT {
         }
 
         assertThat(start(classPath))
-                .contains("HA Task does not know Spring Boot 3.4.13.")
+                .contains("HA Task does not support Spring Boot 3.4.13.")
                 .contains("3.5 (with ha-spring-boot-starter)", "4.2 (with ha-spring-boot4-starter)");
     }
 

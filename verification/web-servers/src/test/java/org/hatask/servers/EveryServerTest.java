@@ -191,7 +191,11 @@ class EveryServerTest {
                     .as("log of %s", kind)
                     .hasSize(kind.isServer() ? 0 : 1)
                     .allSatisfy(line -> assertThat(line)
-                            .contains("WARN", "Node " + kind.id(), "it has no web server", "spring-boot-starter-web"));
+                            .contains(
+                                    "WARN",
+                                    "Node " + kind.id(),
+                                    "it has no running web server",
+                                    "spring-boot-starter-web"));
         }
     }
 

@@ -37,8 +37,8 @@ class SeveralServersTest {
                 .run()) {
             assertThat(output)
                     .contains(
-                            "is never master, since TomcatWebServer has no WebSocket support here: exclude all web servers"
-                                    + " but one from the class path");
+                            "is never master, because TomcatWebServer has no WebSocket support. Keep only one web server"
+                                    + " on the class path");
             assertThat(context.getBean(HaCluster.class).isMaster()).isFalse();
         }
     }

@@ -12,9 +12,9 @@ import org.hatask.internal.actuator.HaReport.TaskOnNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes have counted, by node, by task and summed.
+ * Aggregates the statistics of all nodes by node, by task and in total.
  *
- * @param nodes by id, those that have answered lately
+ * @param nodes the statistics of the nodes that have responded recently, by node id
  */
 record ClusterStatistics(Map<String, NodeStatistics> nodes) {
 
@@ -24,25 +24,26 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
         return totals(nodes.values());
     }
 
-    /** Null for a node that has not answered. */
+    /** Returns the totals of one node, or null if the node has not responded. */
     HaReport.@Nullable CallTotals totalsOf(String node) {
         NodeStatistics known = nodes.get(node);
         return known == null ? null : totals(List.of(known));
     }
 
-    private static HaReport.CallTotals totals(Collection<NodeStatistics> some) {
-        TaskOnNode sum = sum(
-                some.stream().flatMap(node -> node.tasks().values().stream()).toList());
+    private static HaReport.CallTotals totals(Collection<NodeStatistics> selected) {
+        TaskOnNode sum = sum(selected.stream()
+                .flatMap(node -> node.tasks().values().stream())
+                .toList());
         return new HaReport.CallTotals(
                 sum.calls(),
                 sum.perSecond(),
                 sum.failures(),
                 sum.retries(),
                 sum.executed(),
-                some.stream().mapToInt(NodeStatistics::queued).sum());
+                selected.stream().mapToInt(NodeStatistics::queued).sum());
     }
 
-    /** By id, the nodes on which the task was called or executed. */
+    /** Returns the task's statistics by node id, for the nodes that have called or executed the task. */
     Map<String, TaskOnNode> byNode(String task) {
         Map<String, TaskOnNode> found = new TreeMap<>();
         nodes.forEach((id, node) -> {
@@ -54,7 +55,7 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
         return found;
     }
 
-    /** What has waited longest comes first. */
+    /** Returns the blocked calls of all nodes, longest wait first. */
     List<HaReport.BlockedCallsInfo> blocked() {
         return nodes.values().stream()
                 .flatMap(node -> node.blocked().stream())
@@ -75,7 +76,10 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
                 percentile(parts, 50, TaskOnNode::usualMillis, TaskOnNode::executed));
     }
 
-    /** Percentiles cannot be added. This is that of the nodes' own by weight, so that one cold call on an idle node does not count. */
+    /**
+     * Estimates a cluster-wide percentile as the weighted percentile of the nodes' values, because percentiles cannot
+     * be added. The weight keeps one slow first call on an idle node from dominating the result.
+     */
     private static @Nullable Double percentile(
             Collection<TaskOnNode> parts,
             int percent,

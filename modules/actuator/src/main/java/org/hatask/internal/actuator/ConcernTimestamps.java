@@ -7,14 +7,18 @@ import java.util.Map;
 import org.hatask.internal.actuator.HaReport.Concern;
 
 /**
- * Dates the concerns whose beginning nobody recorded, by when this node first saw them: within seconds, as {@link OutageLog} keeps
- * looking. Its monitor guards all.
+ * Gives concerns without a recorded start the time at which this node first saw them. That time is accurate to a few
+ * seconds, because {@link OutageLog} evaluates the status periodically. The monitor of this object guards the state.
  */
 final class ConcernTimestamps {
 
     private Map<String, Instant> seen = Map.of();
 
-    /** @param concerns all that there are now */
+    /**
+     * Returns the concerns with their start times.
+     *
+     * @param concerns all current concerns
+     */
     synchronized List<Concern> addStartTimes(List<Concern> concerns, Instant now) {
         Map<String, Instant> before = seen;
         seen = new HashMap<>();
@@ -23,7 +27,7 @@ final class ConcernTimestamps {
                     if (concern.since() != null) {
                         return concern;
                     }
-                    // How many tasks wait changes, and it is still the same concern.
+                    // Ignore numbers, because a concern stays the same when a count in its text changes.
                     String key = concern.node() + " " + concern.text().replaceAll("\\d+", "");
                     Instant since = seen.computeIfAbsent(key, any -> before.getOrDefault(key, now));
                     return new Concern(

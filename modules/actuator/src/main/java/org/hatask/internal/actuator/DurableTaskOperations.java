@@ -35,13 +35,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.scheduling.support.CronExpression;
 
-/** Shows durable tasks to operators and does what they order. Arguments and results of tasks are not shown. */
+/**
+ * Implements the endpoint's sections {@code durable} and {@code schedules}: queries and operator commands. Responses
+ * never contain the arguments or results of tasks. Thread-safe.
+ */
 public final class DurableTaskOperations {
 
     private static final Logger log = LoggerFactory.getLogger(DurableTaskOperations.class);
     private static final int DEFAULT_PAGE_SIZE = 50;
 
-    /** Most tasks that one order changes. */
     private static final int MAX_TASKS_PER_COMMAND = 1000;
 
     private static final int MAX_LOGGED_LENGTH = 200;
@@ -62,19 +64,19 @@ public final class DurableTaskOperations {
     }
 
     /**
-     * How it stands, and a page of tasks, the last submitted first.
+     * The counts of durable tasks and one page of tasks, newest first.
      *
-     * @param counts tasks by state
-     * @param byTask the same for each name, without zeros
+     * @param counts the number of tasks by state
+     * @param byTask the non-zero counts by task name and state
      * @param countCap a count of one name and state that has this value means "at least this many"
-     * @param oldestDue for how long the task has been due that waits longest; null when none waits
-     * @param paused names of tasks that are not given out
-     * @param unrunnable tasks that wait and that no member of the cluster can execute
+     * @param oldestDue how long the oldest due task has waited; null if no task is due
+     * @param paused the names of paused tasks
+     * @param unrunnable waiting tasks that no member of the cluster can execute
      * @param failures the unresolved failures, by task name
-     * @param unreadable records that were set aside
-     * @param superseded results of this node that came when the task was in other hands, and were dropped
+     * @param unreadable the number of quarantined records
+     * @param superseded the number of results that this node dropped because its claim was no longer valid
      * @param tasks the page
-     * @param next what to give as {@code after} for the next page; null on the last one
+     * @param next the value of {@code after} for the next page; null on the last page
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record DurableOverview(
@@ -90,7 +92,7 @@ public final class DurableTaskOperations {
             List<DurableTaskInfo> tasks,
             @Nullable String next) {}
 
-    /** One task, without what it works on. */
+    /** One task, without its arguments and result. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record DurableTaskInfo(
             String id,
@@ -120,12 +122,13 @@ public final class DurableTaskOperations {
             List<TaskAttempt> history) {}
 
     /**
-     * What an order came to.
+     * The response to an operator command.
      *
-     * @param message in words
-     * @param task the task that was changed; null where it was not about one
-     * @param changed how many tasks were changed; null where it was not about all of a name
-     * @param more whether there may be others, so that it should be given again; null where {@code changed} is
+     * @param message the result as a sentence
+     * @param task the changed task; null unless the command addressed one task
+     * @param changed the number of changed tasks; null unless the command addressed all tasks of a name
+     * @param more whether more tasks may match, so that the command should be repeated; null if {@code changed} is
+     *     null
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record CommandResponse(
@@ -140,8 +143,10 @@ public final class DurableTaskOperations {
     }
 
     /**
-     * @param state names of states, divided by commas; null for all
-     * @param limit null for {@value #DEFAULT_PAGE_SIZE}
+     * Returns a {@link DurableOverview} or an error response.
+     *
+     * @param state comma-separated state names; null for all states
+     * @param limit the page size; null for {@value #DEFAULT_PAGE_SIZE}
      */
     @Nullable
     Object overview(@Nullable String task, @Nullable String state, @Nullable String after, @Nullable Integer limit) {
@@ -190,7 +195,7 @@ public final class DurableTaskOperations {
         return states;
     }
 
-    /** @return null when there is no such task */
+    /** Returns a {@link DurableTaskDetail}, an error response, or null if the task does not exist. */
     @Nullable
     Object detail(String id) {
         return manager.isRunning()
@@ -201,8 +206,8 @@ public final class DurableTaskOperations {
     }
 
     /**
-     * Carries out an order: answered with 200 when it is done, 400 when it cannot be understood, 404 when there is no such task or name,
-     * 409 when the task's state does not allow it, and 503 when the store does not answer.
+     * Executes an operator command for durable tasks. The status is 200 on success, 400 for an invalid request, 404
+     * for an unknown task, 409 if the task's state does not allow the command, and 503 if the store is unavailable.
      */
     WebEndpointResponse<Object> command(
             String by, @Nullable String action, @Nullable String id, @Nullable String task, @Nullable String state) {
@@ -213,32 +218,33 @@ public final class DurableTaskOperations {
         if (!manager.isRunning()) {
             return errorResponse(404, manager.notRunningReason());
         }
-        String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
-        return switch (what) {
-            case "cancel", "retry" -> change(by, what, id, task, state);
+        String verb = action == null ? "" : action.toLowerCase(Locale.ROOT);
+        return switch (verb) {
+            case "cancel", "retry" -> change(by, verb, id, task, state);
             case "dismiss" ->
                 id == null || id.isBlank() || task != null || state != null
                         ? errorResponse(
                                 400,
-                                "Give either 'id', to dismiss the failure of one task, or 'task', to dismiss all of this name.")
+                                "Specify either 'id', to dismiss the failure of one task, or 'task', to dismiss all "
+                                        + "failures of that name.")
                         : response(mapStoreErrors(() -> dismiss(by, id.strip())));
             case "pause", "resume" ->
                 task == null || task.isBlank()
-                        ? errorResponse(400, "'task' must be the name of the task to " + what + ".")
-                        : response(mapStoreErrors(() -> pauseOrResume(by, what, task.strip())));
+                        ? errorResponse(400, "'task' must be the name of the task to " + verb + ".")
+                        : response(mapStoreErrors(() -> pauseOrResume(by, verb, task.strip())));
             default -> errorResponse(400, "'action' must be one of cancel, retry, dismiss, pause, resume.");
         };
     }
 
     /**
-     * What an order about a schedule came to.
+     * The response to an operator command for a schedule.
      *
-     * @param schedule as it is now
+     * @param schedule the schedule after the command
      */
     public record ScheduleResponse(String message, HaSchedule schedule) {}
 
     /**
-     * The schedules of the cluster, with the next and the last run of each, and names of the tasks that are paused.
+     * Returns the schedules with their next and last runs, and the names of the paused tasks.
      *
      * @param limit at most {@value TaskQuery#MAX}, which is also the default
      */
@@ -255,7 +261,7 @@ public final class DurableTaskOperations {
                 : errorResponse(404, manager.notRunningReason());
     }
 
-    /** An order about a schedule; answered as {@link #command}. */
+    /** Executes an operator command for a schedule. The status codes are those of {@link #command}. */
     WebEndpointResponse<Object> scheduleCommand(
             String by,
             @Nullable String action,
@@ -267,25 +273,25 @@ public final class DurableTaskOperations {
         if (!manager.isRunning()) {
             return errorResponse(404, manager.notRunningReason());
         }
-        String what = action == null ? "" : action.toLowerCase(Locale.ROOT);
+        String verb = action == null ? "" : action.toLowerCase(Locale.ROOT);
         if (task == null || task.isBlank()) {
             return errorResponse(400, "'task' must be the name of the scheduled task.");
         }
         String schedule = id == null ? "" : id;
-        return switch (what) {
+        return switch (verb) {
             case "pause", "resume" ->
                 schedule.isEmpty()
-                        ? command(by, what, null, task, null)
+                        ? command(by, verb, null, task, null)
                         : updateSchedule(
                                 by,
-                                what + " of " + schedule,
+                                verb + " of " + schedule,
                                 task,
-                                () -> manager.schedules().pause(task, schedule, what.equals("pause")),
-                                () -> "This one is " + what + "d; the task's other schedules stay as they are.");
+                                () -> manager.schedules().pause(task, schedule, verb.equals("pause")),
+                                () -> "This schedule is " + verb + "d. The task's other schedules are unchanged.");
             case "run" -> run(by, task, schedule, time);
             case "dismiss" ->
                 schedule.isEmpty()
-                        ? command(by, what, null, task, null)
+                        ? command(by, verb, null, task, null)
                         : errorResponse(400, "Leave out 'id': dismiss applies to all schedules of the task.");
             case "change" -> {
                 Timing timing;
@@ -298,22 +304,23 @@ public final class DurableTaskOperations {
                 } catch (IllegalArgumentException | DateTimeException e) {
                     yield errorResponse(
                             400,
-                            "'cron' must be like 0 30 2 * * *, and 'zone' like Europe/Berlin: " + e.getMessage() + ".");
+                            "'cron' must be an expression such as 0 30 2 * * *, and 'zone' a time zone such as "
+                                    + "Europe/Berlin: " + e.getMessage() + ".");
                 }
                 yield updateSchedule(
                         by,
-                        what + " to " + timing,
+                        verb + " to " + timing,
                         task,
                         () -> manager.schedules().override(task, schedule, timing),
-                        () -> "It is due by this in the whole cluster, until you order restore.");
+                        () -> "The new timing applies to the whole cluster until you send the command restore.");
             }
             case "restore" ->
                 updateSchedule(
                         by,
-                        what,
+                        verb,
                         task,
                         () -> manager.schedules().override(task, schedule, null),
-                        () -> "It is due as the application says.");
+                        () -> "The schedule uses the timing that the application declares.");
             default -> errorResponse(400, "'action' must be one of run, pause, resume, change, restore, dismiss.");
         };
     }
@@ -335,7 +342,7 @@ public final class DurableTaskOperations {
                     () -> manager.schedules().run(task, id, scheduled),
                     () -> manager.paused().contains(task)
                             ? "The task is paused. The run starts after you resume it."
-                            : "It runs as soon as a node has a free slot.");
+                            : "The run starts as soon as a node has a free slot.");
         } catch (IllegalArgumentException e) {
             return errorResponse(400, String.valueOf(e.getMessage()));
         } catch (IllegalStateException e) {
@@ -344,28 +351,28 @@ public final class DurableTaskOperations {
     }
 
     private static WebEndpointResponse<Object> updateSchedule(
-            String by, String what, String task, Supplier<Optional<HaSchedule>> order, Supplier<String> done) {
-        return response(mapStoreErrors(() -> order.get()
+            String by, String verb, String task, Supplier<Optional<HaSchedule>> update, Supplier<String> message) {
+        return response(mapStoreErrors(() -> update.get()
                 .<Object>map(schedule -> {
-                    log.info("Schedule '{}': {} by order of {}", sanitize(task), sanitize(what), sanitize(by));
-                    return new ScheduleResponse(done.get(), schedule);
+                    log.info("Schedule '{}': {} requested by {}", sanitize(task), sanitize(verb), sanitize(by));
+                    return new ScheduleResponse(message.get(), schedule);
                 })
                 .orElseGet(() -> errorResponse(404, "There is no such schedule."))));
     }
 
     private WebEndpointResponse<Object> change(
-            String by, String what, @Nullable String id, @Nullable String task, @Nullable String state) {
+            String by, String verb, @Nullable String id, @Nullable String task, @Nullable String state) {
         if (id != null && task == null && state == null && !id.isBlank()) {
-            return response(mapStoreErrors(() -> change(by, what, id.strip())));
+            return response(mapStoreErrors(() -> change(by, verb, id.strip())));
         }
-        // An id that is there and empty is a mistake, and must not hit all tasks of the name.
+        // An empty id is a mistake and must not select all tasks of the name.
         if (id != null || task == null || task.isBlank()) {
             return errorResponse(
                     400,
-                    "Give either 'id', the id of the task to " + what + ", or 'task', to " + what
-                            + " all of this name, with 'state' only those in one of these states.");
+                    "Specify either 'id', the id of the task to " + verb + ", or 'task', to " + verb
+                            + " all tasks of that name, optionally filtered by 'state'.");
         }
-        Set<TaskState> allowed = what.equals("cancel") ? CANCELLABLE : RETRIABLE;
+        Set<TaskState> allowed = verb.equals("cancel") ? CANCELLABLE : RETRIABLE;
         Set<TaskState> states;
         try {
             states = states(state);
@@ -373,52 +380,52 @@ public final class DurableTaskOperations {
             return errorResponse(400, String.valueOf(e.getMessage()));
         }
         if (!allowed.containsAll(states)) {
-            return errorResponse(400, "'state' must be one or more of " + allowed + " to " + what + ".");
+            return errorResponse(400, "'state' must be one or more of " + allowed + " to " + verb + ".");
         }
         return response(mapStoreErrors(() -> bulkCommands.run(
-                new Object(), () -> changeAll(by, what, task.strip(), states.isEmpty() ? allowed : states))));
+                new Object(), () -> changeAll(by, verb, task.strip(), states.isEmpty() ? allowed : states))));
     }
 
-    private Object changeAll(String by, String what, String task, Set<TaskState> states) {
-        TaskManager.BulkResult result = what.equals("cancel")
+    private Object changeAll(String by, String verb, String task, Set<TaskState> states) {
+        TaskManager.BulkResult result = verb.equals("cancel")
                 ? manager.cancelAll(task, states, MAX_TASKS_PER_COMMAND)
                 : manager.retryAll(task, states, MAX_TASKS_PER_COMMAND);
         log.info(
-                "{} durable tasks '{}' that were {}: {} by order of {}",
+                "{} durable tasks '{}' that were {}: {} requested by {}",
                 result.changed(),
                 sanitize(task),
                 states,
-                what,
+                verb,
                 sanitize(by));
         return new CommandResponse(
-                (what.equals("cancel") ? "Cancelled, or told to stop: " : "To begin anew: ") + result.changed() + "."
-                        + (result.more() ? " There may be more: give the order again." : ""),
+                (verb.equals("cancel") ? "Cancelled or asked to stop: " : "Queued for retry: ") + result.changed() + "."
+                        + (result.more() ? " There may be more: repeat the command." : ""),
                 null,
                 result.changed(),
                 result.more());
     }
 
-    private Object change(String by, String what, String id) {
+    private Object change(String by, String verb, String id) {
         Optional<TaskRecord> before = manager.find(id);
         if (before.isEmpty()) {
             return errorResponse(404, "There is no task with this id.");
         }
-        Optional<TaskRecord> changed = what.equals("cancel") ? manager.cancel(id) : manager.retry(id);
+        Optional<TaskRecord> changed = verb.equals("cancel") ? manager.cancel(id) : manager.retry(id);
         if (changed.isEmpty()) {
             return errorResponse(
                     409,
                     "The task is "
                             + manager.find(id).orElse(before.get()).state() + ": "
-                            + (what.equals("cancel")
-                                    ? "what is over cannot be cancelled."
-                                    : "only what is FAILED or PARKED can be retried."));
+                            + (verb.equals("cancel")
+                                    ? "a finished task cannot be cancelled."
+                                    : "only a FAILED or PARKED task can be retried."));
         }
         TaskRecord now = changed.get();
-        log.info("Durable task {}: {} by order of {}", now, what, sanitize(by));
+        log.info("Durable task {}: {} requested by {}", now, verb, sanitize(by));
         return new CommandResponse(
                 now.cancelRequested()
-                        ? "Its attempt on node " + now.view().node() + " is told to stop."
-                        : "It is " + now.state() + ".",
+                        ? "The attempt on node " + now.view().node() + " was asked to stop."
+                        : "The task is now " + now.state() + ".",
                 toInfo(now));
     }
 
@@ -444,26 +451,26 @@ public final class DurableTaskOperations {
                 result.more());
     }
 
-    private Object pauseOrResume(String by, String what, String task) {
-        if (what.equals("pause")) {
+    private Object pauseOrResume(String by, String verb, String task) {
+        if (verb.equals("pause")) {
             if (!manager.isKnown(task)) {
                 return errorResponse(
                         404,
-                        "No node has a task '" + task + "', and none of this name waits. Durable tasks are "
+                        "No node has a task '" + task + "', and no task of this name is waiting. Durable tasks are "
                                 + String.join(", ", manager.names()) + ".");
             }
             manager.pause(task);
         } else {
             manager.resume(task);
         }
-        log.info("Durable task '{}': {} by order of {}", sanitize(task), what, sanitize(by));
+        log.info("Durable task '{}': {} requested by {}", sanitize(task), verb, sanitize(by));
         Set<String> paused = manager.paused();
         return new CommandResponse(paused.isEmpty() ? "Nothing is paused now." : "Paused now: " + paused + ".", null);
     }
 
-    /** What an order says, so that it cannot begin a line of its own in the log. */
-    private static String sanitize(String given) {
-        return OneLine.of(given, MAX_LOGGED_LENGTH);
+    /** Shortens user input to one line, so that the input cannot forge log entries. */
+    private static String sanitize(String input) {
+        return OneLine.of(input, MAX_LOGGED_LENGTH);
     }
 
     private static DurableTaskInfo toInfo(TaskRecord task) {
@@ -495,16 +502,19 @@ public final class DurableTaskOperations {
                 task.attempts());
     }
 
-    /** Reads the store when no other request of this node does. Requests with equal keys may share the result. */
+    /**
+     * Queues a read, so that only one request of this node reads the store at a time. Requests with equal keys may
+     * share the result.
+     */
     private @Nullable Object read(Object key, Supplier<? extends @Nullable Object> query) {
         return mapStoreErrors(() -> manager.operatorReads()
                 .run(key, () -> Optional.<Object>ofNullable(query.get()))
                 .orElse(null));
     }
 
-    private static @Nullable Object mapStoreErrors(Supplier<? extends @Nullable Object> question) {
+    private static @Nullable Object mapStoreErrors(Supplier<? extends @Nullable Object> operation) {
         try {
-            return question.get();
+            return operation.get();
         } catch (StoreUnavailableException e) {
             return errorResponse(503, String.valueOf(e.getMessage()));
         } catch (TaskStoreException e) {
@@ -513,10 +523,10 @@ public final class DurableTaskOperations {
     }
 
     @SuppressWarnings("unchecked")
-    private static WebEndpointResponse<Object> response(@Nullable Object answer) {
-        return answer instanceof WebEndpointResponse<?> response
+    private static WebEndpointResponse<Object> response(@Nullable Object result) {
+        return result instanceof WebEndpointResponse<?> response
                 ? (WebEndpointResponse<Object>) response
-                : new WebEndpointResponse<>(answer, 200);
+                : new WebEndpointResponse<>(result, 200);
     }
 
     private static WebEndpointResponse<Object> errorResponse(int status, String message) {

@@ -10,52 +10,59 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds at the endpoint beside the application's own rules, since in an application without a login there are none. A page of a
- * stranger can make the browser of somebody who may reach a node ask it under the stranger's own name (DNS rebinding): such a name is
- * none of ours.
+ * Protects the endpoint in addition to the application's security rules, which may not exist. With DNS rebinding, a
+ * malicious web page can make a browser send requests to a node under the attacker's host name. The guard therefore
+ * rejects unauthenticated commands for unknown host names. Immutable.
  */
 public final class EndpointGuard {
 
-    /** How a proxy tells that it is one. */
+    /** Headers that identify a proxied request. */
     private static final Set<String> PROXY_HEADERS =
             Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "via");
 
     private static final Pattern ADDRESS = Pattern.compile("\\[[0-9a-f:.]+]|\\d+(\\.\\d+){3}");
 
-    /** A proxy on this machine may pass on the name that a stranger has called, and that may be any other address. */
+    /**
+     * Only loopback names count as local, because a local proxy may forward the host that a remote client has
+     * requested.
+     */
     private static final Pattern LOOPBACK_HOST = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
 
     private final boolean loopbackOnly;
     private final Set<String> names;
 
     /**
-     * @param onlyThisMachine whether to hide the endpoint from requests that seem to come from elsewhere. This is a guess, which a
-     *     proxy can defeat
-     * @param names by which this node is addressed, besides {@code localhost} and any IP address
+     * Creates the guard.
+     *
+     * @param loopbackOnly whether to hide the endpoint from requests that appear to be remote. This is a heuristic,
+     *     which a proxy can defeat
+     * @param names the host names of this node, in addition to {@code localhost} and IP addresses
      */
-    public EndpointGuard(boolean onlyThisMachine, Stream<String> names) {
-        this.loopbackOnly = onlyThisMachine;
+    public EndpointGuard(boolean loopbackOnly, Stream<String> names) {
+        this.loopbackOnly = loopbackOnly;
         this.names = Stream.concat(Stream.of("localhost"), names)
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** What a request is answered with. */
+    /** The guard's decision about a request. */
     public enum AccessDecision {
-        /** As the endpoint wants. */
+        /** The request is passed to the endpoint. */
         ALLOW,
-        /** As if there were no endpoint. */
+        /** The response pretends that the endpoint does not exist. */
         NOT_FOUND,
         FORBIDDEN
     }
 
     /**
-     * @param write whether it wants to change something
-     * @param loggedIn whether the application knows who asks
-     * @param receivedAt address of this machine at which the connection came in, or null where it is not known, or not known whether a
-     *     proxy made it. Unlike the other side's address, no header of a proxy changes it
-     * @param host the header of this name, with or without a port
-     * @param headers names of all headers
+     * The properties of a request that the guard checks.
+     *
+     * @param write whether the request can change state
+     * @param loggedIn whether the application has authenticated the caller
+     * @param receivedAt the local address of the connection; null if the address is unknown or a proxy may be
+     *     undetectable. Unlike the remote address, this address cannot be changed by proxy headers
+     * @param host the {@code Host} header, with or without a port
+     * @param headers the names of all headers
      */
     public record EndpointRequest(
             boolean write,

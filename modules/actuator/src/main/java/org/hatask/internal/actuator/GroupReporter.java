@@ -17,17 +17,23 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** Who is master of which group in one picture of the cluster. A process that is no member any more leads nothing. */
+/**
+ * Reports the masters of groups in one cluster view. A partition whose master is no longer a member counts as
+ * masterless.
+ */
 final class GroupReporter {
 
-    /** Of groups, the most that a sentence names. */
     private static final int MAX_LISTED_GROUPS = 5;
 
     private final ClusterView view;
     private final Map<String, Instant> departureTimes;
     private final Map<String, String> memberIds;
 
-    /** @param departed nodes whose departure this node has seen */
+    /**
+     * Creates the reporter.
+     *
+     * @param departed the nodes whose departure this node has seen
+     */
     GroupReporter(ClusterView view, List<HaReport.DepartedNode> departed) {
         this.view = view;
         this.departureTimes = departed.stream()
@@ -35,7 +41,7 @@ final class GroupReporter {
         this.memberIds = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
     }
 
-    /** Groups with how many partitions of each, for a sentence. */
+    /** Formats group names with their partition counts for a message, such as {@code accounts (3), imports}. */
     static String formatGroups(Map<String, Integer> partitions) {
         String names = partitions.entrySet().stream()
                 .limit(MAX_LISTED_GROUPS)
@@ -52,20 +58,22 @@ final class GroupReporter {
     }
 
     private HaReport.GroupInfo group(String name, List<PartitionState> states) {
-        Map<String, List<PartitionState>> led = new TreeMap<>();
+        Map<String, List<PartitionState>> partitionsByMaster = new TreeMap<>();
         List<Instant> masterless = new ArrayList<>();
         for (PartitionState state : states) {
             String master = master(state);
             if (master == null) {
                 masterless.add(masterlessSince(state));
             } else {
-                led.computeIfAbsent(master, any -> new ArrayList<>()).add(state);
+                partitionsByMaster
+                        .computeIfAbsent(master, any -> new ArrayList<>())
+                        .add(state);
             }
         }
         return new HaReport.GroupInfo(
                 name,
                 states.size(),
-                led.entrySet().stream()
+                partitionsByMaster.entrySet().stream()
                         .map(master -> master(master.getKey(), master.getValue()))
                         .toList(),
                 masterless.stream()
@@ -98,14 +106,14 @@ final class GroupReporter {
         return new HaReport.GroupMaster(id, states.size(), handingOver, epoch, newest.at(), newest.cause());
     }
 
-    /** What was never changed has been so as long as this node knows. */
+    /** Returns the change that started an epoch. If none is recorded, the start time of this node is used. */
     private Assignment.EpochChange change(long epoch) {
         return Objects.requireNonNullElseGet(
                 view.assignment().changes().get(epoch),
                 () -> new Assignment.EpochChange(view.self().startedAt(), "not known"));
     }
 
-    /** Each partition of a group, or null when there is no such group. */
+    /** Returns the partitions of a group, or null if the group does not exist. */
     @Nullable
     List<HaReport.PartitionInfo> partitions(String group) {
         List<PartitionState> states = view.assignment().groups().get(group);

@@ -17,8 +17,8 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
 /**
- * {@code /actuator/ha}: who leads and why, who takes part, what they do; and the commands of operators. Read-only unless
- * {@code management.endpoint.ha.access=unrestricted}.
+ * The actuator endpoint {@code /actuator/ha}, which reports masters, members and tasks, and accepts operator commands.
+ * The endpoint is read-only unless {@code management.endpoint.ha.access=unrestricted}.
  */
 @Endpoint(id = "ha", defaultAccess = Access.READ_ONLY)
 public class HaEndpoint {
@@ -36,25 +36,26 @@ public class HaEndpoint {
         this.durable = durable;
     }
 
-    /** Everything. */
+    /** Returns the full report. */
     @ReadOperation
     public HaReport report() {
         return reporter.report();
     }
 
     /**
-     * One section of it by name; null, which is answered with 404, for an unknown one or for what is not there. The other
-     * parameters are for the section {@code durable}, which is no part of the whole, as it asks the store.
+     * Returns one section, or null (404) if the section is unknown or absent. The sections {@code durable} and {@code
+     * schedules} are not part of the full report, because they query the store. The optional parameters apply only to
+     * these sections.
      *
-     * @param task only durable tasks of this name
-     * @param state only those in one of these states, divided by commas
-     * @param after only those after this one: what the page before said as {@code next}
-     * @param limit how many
+     * @param task selects the durable tasks of this name
+     * @param state selects the durable tasks in these comma-separated states
+     * @param after the value {@code next} of the previous page
+     * @param limit the page size
      */
     @ReadOperation
     public @Nullable Object section(
             @Selector String section,
-            // Spring Boot tells by its own annotation that a parameter may be left out.
+            // Spring Boot recognizes optional parameters by Spring's own annotation.
             @org.springframework.lang.Nullable String task,
             @org.springframework.lang.Nullable String state,
             @org.springframework.lang.Nullable String after,
@@ -68,8 +69,8 @@ public class HaEndpoint {
         if (section.equals("status")) {
             return status(reporter.status());
         }
-        boolean hasFigures = section.equals("members") || section.equals("tasks");
-        HaReport report = hasFigures ? reporter.report() : reporter.report(ClusterStatistics.NONE);
+        boolean needsStatistics = section.equals("members") || section.equals("tasks");
+        HaReport report = needsStatistics ? reporter.report() : reporter.report(ClusterStatistics.NONE);
         return switch (section) {
             case "cluster", "topology" -> Map.of("cluster", report.cluster(), "topology", report.topology());
             case "architecture" -> report.architecture();
@@ -87,26 +88,28 @@ public class HaEndpoint {
         };
     }
 
-    /** For probes: 503 exactly while MASTER tasks cannot run from this node. */
+    /** Responds with 503 exactly while this node cannot call MASTER tasks, for use by monitoring probes. */
     private static WebEndpointResponse<HaReport.ClusterStatus> status(HaReport.ClusterStatus status) {
         return new WebEndpointResponse<>(
                 status, Boolean.TRUE.equals(status.canRun().get(HaReport.TaskCategory.MASTER)) ? 200 : 503);
     }
 
     /**
-     * A command of an operator; waits for its end, but not longer than a call waits for an election. Answered with 200 when it is done, 202 when it is under way, 409 when it was refused and
-     * nothing has changed, 500 when it failed and was taken back, 400 when it cannot be understood.
+     * Executes an operator command and waits for the result, at most for {@code ha.election.wait}. The status is 200
+     * if the command is done, 202 if still in progress, 409 if refused without a change, 500 if failed and rolled
+     * back, and 400 for an invalid request.
      *
      * @param action {@code promote}, {@code demote}, {@code drain} or {@code resume}
-     * @param node id of the node it speaks of
-     * @param group the group for which alone it counts, such as {@code imports}, or one partition, such as {@code accounts/17}
-     * @param epoch the epoch the operator has seen; the command is refused in another one. Null for any
-     * @param why his reason, for the history
+     * @param node the id of the target node
+     * @param group restricts the command to a group, such as {@code imports}, or to a partition, such as {@code
+     *     accounts/17}
+     * @param epoch the expected epoch; the command is refused in any other epoch. Null accepts every epoch
+     * @param why the operator's reason, for the history
      */
     @WriteOperation
     public WebEndpointResponse<Object> command(
             SecurityContext caller,
-            // Spring Boot tells by its own annotation that a parameter may be left out.
+            // Spring Boot recognizes optional parameters by Spring's own annotation.
             @org.springframework.lang.Nullable String action,
             @org.springframework.lang.Nullable String node,
             @org.springframework.lang.Nullable String group,
@@ -122,8 +125,8 @@ public class HaEndpoint {
             return new WebEndpointResponse<>(problem, 400);
         }
         CommandHandler.Command command = new CommandHandler.Command(kind, node.strip(), epoch, nameOf(caller), why);
-        OperatorAction ended = (group == null ? operations.submit(command) : groups.submit(command, group)).join();
-        return new WebEndpointResponse<>(ended, status(ended));
+        OperatorAction result = (group == null ? operations.submit(command) : groups.submit(command, group)).join();
+        return new WebEndpointResponse<>(result, status(result));
     }
 
     private static OperatorAction.@Nullable CommandKind kind(@Nullable String action) {
@@ -149,18 +152,18 @@ public class HaEndpoint {
     }
 
     /**
-     * {@code explain/{task}}: why calls of the task, made on this node, go where they go. {@code durable/{id}}: a durable task
-     * with its attempts. {@code groups/{name}}: who leads each partition of a group.
+     * Returns the details of one subject, or null (404) if the section or the subject is unknown. {@code
+     * explain/{task}} explains how this node routes calls of the task. {@code durable/{id}} returns a durable task
+     * with its attempts. {@code groups/{name}} returns the master of each partition.
      *
-     * @param section one of these; null is the answer, and so 404, to any other and to what is unknown
-     * @param subject name of the task or group, or id of the durable task
-     * @param key asks for the calls with this key, where the strategy goes by one
+     * @param subject the name of the task or group, or the id of the durable task
+     * @param key the key to explain, if the routing depends on a key
      */
     @ReadOperation
     public @Nullable Object detail(
             @Selector String section,
             @Selector String subject,
-            // The one by which Spring Boot tells that a parameter may be missing.
+            // Spring Boot recognizes optional parameters by Spring's own annotation.
             @org.springframework.lang.Nullable String key) {
         return switch (section) {
             case "explain" -> reporter.explain(subject, key);
@@ -171,15 +174,16 @@ public class HaEndpoint {
     }
 
     /**
-     * {@code durable}: a command about durable tasks, see {@link DurableTaskOperations#command}. {@code schedules}: one about a
-     * schedule, see {@link DurableTaskOperations#scheduleCommand}.
+     * Executes an operator command in the section {@code durable} ({@link DurableTaskOperations#command}) or {@code
+     * schedules} ({@link DurableTaskOperations#scheduleCommand}).
      *
-     * @param action {@code cancel}, {@code retry} or {@code dismiss} of a task or of all of a name, {@code pause} or {@code resume} of all of a name; of a
-     *     schedule also {@code run}, {@code change} and {@code restore}
-     * @param id id of the task, or of one of its schedules, which is left out for that of {@code @Scheduled}
-     * @param task name of the tasks; without an id, {@code cancel} and {@code retry} are of all of them
-     * @param state only those in one of these states, divided by commas
-     * @param cron to {@code change} a schedule to, in {@code zone}
+     * @param action {@code cancel}, {@code retry} or {@code dismiss} for one task or all tasks of a name; {@code
+     *     pause} or {@code resume} for a name or a schedule; {@code run}, {@code change} or {@code restore} for a
+     *     schedule
+     * @param id the id of a durable task or of a schedule. The schedule that {@code @Scheduled} declares has no id
+     * @param task the task name. Without an id, the command applies to all tasks of this name
+     * @param state selects the tasks in these comma-separated states
+     * @param cron the new expression for {@code change}, evaluated in {@code zone}
      * @param time the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
      */
     @WriteOperation

@@ -13,13 +13,16 @@ import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Health {@code ha}. Out of service until this node has joined. Afterwards it stays up when ZooKeeper goes away, since tasks
- * for any node go on over the last known membership; the details tell. Down when the engine has failed permanently.
+ * Computes the health indicator {@code ha}. The status is OUT_OF_SERVICE until this node has joined, and DOWN after a
+ * permanent engine failure. A coordination outage appears only in the details, because ANY tasks continue with the
+ * last known members.
  */
 public final class HaHealth {
 
     /**
-     * @param status a code of Spring Boot's health
+     * The result of a health check.
+     *
+     * @param status a Spring Boot health status code
      */
     public record HealthResult(String status, Map<String, Object> details) {}
 
@@ -31,7 +34,10 @@ public final class HaHealth {
     private final boolean detailed;
 
     /**
-     * @param detailed whether the application exposes the full report. Otherwise the details have no concerns, errors or addresses
+     * Creates the indicator.
+     *
+     * @param detailed whether the application exposes the full report. Otherwise the details have no concerns, errors
+     *     or addresses
      */
     public HaHealth(
             ClusterState cluster,
@@ -48,7 +54,7 @@ public final class HaHealth {
         this.detailed = detailed;
     }
 
-    /** How it is now. Thread-safe. */
+    /** Returns the current health. Thread-safe. */
     public HealthResult report() {
         ClusterView view = cluster.view();
         Coordination.CoordinationStatus status = coordination.status();
@@ -60,8 +66,8 @@ public final class HaHealth {
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());
         details.put("coordination", status.state());
-        HaReport.ClusterStatus judged = reporter.status();
-        details.put("status", detailed ? judged : HaOverview.StatusOverview.of(judged));
+        HaReport.ClusterStatus clusterStatus = reporter.status();
+        details.put("status", detailed ? clusterStatus : HaOverview.StatusOverview.of(clusterStatus));
         Supervisor.EngineFailure failure = reporter.engineFailure();
         if (failure != null) {
             details.put("reason", "the engine has failed" + (detailed ? ": " + failure.reason() : ""));

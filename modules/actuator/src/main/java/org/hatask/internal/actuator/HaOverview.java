@@ -6,11 +6,12 @@ import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link HaReport} that is shown when the application has not exposed the endpoint: roles, members and health. Assume that
- * anybody can read it. Values are copied one by one, so that a field added to the report stays private. Do not add free text here.
+ * The part of {@link HaReport} that is shown when the application has not exposed the endpoint: roles, members and
+ * health. Treat this data as public. Values are copied one by one, so that a field added to the report stays private.
+ * Do not add free text here.
  *
- * @param master null while there is none
- * @param more how to get the full report
+ * @param master null while there is no master
+ * @param more a hint on how to get the full report
  */
 public record HaOverview(
         StatusOverview status,
@@ -27,10 +28,10 @@ public record HaOverview(
         }
     }
 
-    /** The node that answers. */
+    /** The node that serves the request. */
     public record NodeOverview(String id, Role role, String state) {}
 
-    /** The master as this node sees it. */
+    /** The master in the view of this node. */
     public record MasterOverview(String id, long epoch) {}
 
     /** A member of the cluster. */

@@ -16,30 +16,30 @@ import org.hatask.internal.standby.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code /actuator/ha} shows. Names of components are the names in its JSON.
+ * The response of {@code /actuator/ha}. The names of record components and enum constants appear in the JSON.
  *
- * @param now when this was, by this node's clock
- * @param status how the cluster is: which tasks can run, and what an operator should look at
- * @param cluster name of the cluster
- * @param topology how roles are given
- * @param architecture what that means: who executes, and what happens when the master fails
+ * @param now the time of the report, by this node's clock
+ * @param status which tasks can run, and the concerns for operators
+ * @param cluster the name of the cluster
+ * @param topology the value of {@code ha.topology}
+ * @param architecture a description of the topology
  * @param node this node
- * @param master the master as this node knows it, or null
- * @param masterless since when there is no master as far as this node knows, or null while there is one. Without coordination,
- *     {@code master} is the last one known, and this is set when that says that its lease is over
+ * @param master the master, or null. During a coordination outage, this is the last known master
+ * @param masterless the current period without a master, or null. During a coordination outage, this is set when the
+ *     last known master reports that its lease has expired
  * @param members all members
- * @param groups masters beside the cluster's; left out where there are none
- * @param departed who left within the last hour and has not come back, as far as this node has seen it since its start
- * @param totals of all members that have answered lately
- * @param tasks this node's tasks, with their calls on these members
- * @param blocked calls that wait for a node now, on any of them
- * @param failureDetection the judgement as a whole
- * @param coordination the connection to ZooKeeper
- * @param history the last changes of master, oldest first
- * @param appointed whom an operator has appointed or demoted, or null
- * @param actions the last commands of operators, oldest first
- * @param events the last of what this node has seen since its start, oldest first
- * @param standby how far the beans of the primary are started here, or null where nobody stands by cold
+ * @param groups the groups with their own masters; omitted if empty
+ * @param departed the nodes that this node saw leave within the last hour and that have not returned
+ * @param totals the totals of all members that have responded recently
+ * @param tasks the tasks of this node, with the statistics of those members
+ * @param blocked the calls on those members that are waiting for an eligible node
+ * @param failureDetection the cluster-wide results of failure detection
+ * @param coordination the connection to the coordination store
+ * @param history the latest changes of master, oldest first
+ * @param appointed the current appointment or demotion by an operator, or null
+ * @param actions the latest operator commands, oldest first
+ * @param events the latest events that this node has seen, oldest first
+ * @param standby the state of the primary's beans on this node; null without cold standby
  */
 public record HaReport(
         Instant now,
@@ -65,11 +65,12 @@ public record HaReport(
         @Nullable StandbyStatus standby) {
 
     /**
-     * @param level in a word
-     * @param since since when, as far as that is known; null while it is OK
-     * @param summary which tasks can run now and which cannot, in words
-     * @param canRun the same by kind, without the kinds that this application does not have
-     * @param concerns what to look at, the gravest first
+     * The overall status of the cluster.
+     *
+     * @param since the start of the current level; null if the level is OK
+     * @param summary a sentence that lists which tasks can run
+     * @param canRun whether tasks can run, for each category that the application has
+     * @param concerns the concerns, most severe first
      */
     public record ClusterStatus(
             StatusLevel level,
@@ -84,41 +85,43 @@ public record HaReport(
         }
     }
 
-    /** How the cluster is. */
+    /** The level of the overall status. */
     public enum StatusLevel {
         OK,
-        /** All tasks can run, and there is something to look at. */
+        /** All tasks can run, but there is a warning. */
         DEGRADED,
         /** Some tasks cannot run. */
         OUTAGE
     }
 
-    /** Kinds of tasks that may be able to run, or not, each for itself. */
+    /** The categories of tasks whose availability is reported separately. */
     public enum TaskCategory {
-        /** Of the cluster's master. */
+        /** Tasks for the master of the cluster. */
         MASTER,
-        /** Of the masters of groups: whether all of them can run. */
+        /** Tasks for the masters of groups. The category can run only if every group can. */
         GROUP,
         WORKER,
         ANY,
         DURABLE
     }
 
-    /** How bad something is. */
+    /** The severity of a concern. */
     public enum Severity {
-        /** Nothing is amiss: somebody wanted it so. */
+        /** An intended condition, such as a drained node. */
         INFO,
         WARNING,
-        /** It keeps tasks from running. */
+        /** A problem that prevents tasks from running. */
         CRITICAL
     }
 
     /**
-     * @param node whom it is about, or null
-     * @param text what it is; to be read after the node's name where there is one
-     * @param since since when, or null
-     * @param advice what to do, or null where there is nothing to do
-     * @param runbook the section of docs/operations.md that says more, such as {@code no-master}
+     * A condition that an operator should know about.
+     *
+     * @param node the affected node, or null
+     * @param text the description, which continues the node id if there is one
+     * @param since the start of the condition, or null
+     * @param advice the remedy, or null if no action is needed
+     * @param runbook the anchor of the section in docs/operations.md, such as {@code no-master}
      */
     public record Concern(
             Severity severity,
@@ -129,50 +132,55 @@ public record HaReport(
             String runbook) {}
 
     /**
+     * A description of the configured architecture.
+     *
      * @param topology {@code ha.topology}
-     * @param standby {@code ha.standby}, or null where nobody stands by
-     * @param election who becomes master
-     * @param executes who executes which tasks
-     * @param whenTheMasterFails what happens then
+     * @param standby {@code ha.standby}; null unless the topology is primary-backup
+     * @param election the election strategy
+     * @param executes which nodes execute which tasks
+     * @param whenTheMasterFails the behavior after a failure of the master
      */
     public record Architecture(
             String topology, @Nullable String standby, String election, String executes, String whenTheMasterFails) {}
 
     /**
-     * @param node the appointed node, or null when somebody shall not be master and that is all
-     * @param demoted the node that shall not be master while another can be, or null
-     * @param since when that was said
-     * @param by who said so
+     * An operator's choice of the master.
+     *
+     * @param node the appointed node; null after a demotion without an appointment
+     * @param demoted the node that must not be master while another node can be, or null
+     * @param since the time of the command
+     * @param by the operator's name
      */
     public record AppointmentInfo(
             @Nullable String node, @Nullable String demoted, Instant since, String by) {}
 
     /**
-     * @param id its name
-     * @param incarnation its incarnation
-     * @param role {@code MASTER} exactly while its own lease holds
-     * @param state {@code UP}, {@code DRAINING}, or {@code JOINING} while it is no member
-     * @param uri where it answers
-     * @param since start of its process
-     * @param inFlight attempts that run or wait on it
+     * The node that created the report.
+     *
+     * @param role {@code MASTER} exactly while the node's lease is valid
+     * @param state the node's state, or {@code JOINING} while the node is not a member
+     * @param uri the node's address
+     * @param since the start time of the process
+     * @param inFlight the attempts that are running or queued on the node
      */
     public record OwnNode(
             String id, String incarnation, Role role, String state, URI uri, Instant since, int inFlight) {}
 
     /**
-     * @param id its name
-     * @param incarnation its incarnation
-     * @param epoch its epoch
-     * @param since when it became master, by its own clock
-     * @param cause why
+     * The master of the cluster.
+     *
+     * @param since the time of the promotion, by the master's clock
+     * @param cause the reason for the promotion
      */
     public record MasterInfo(String id, String incarnation, long epoch, Instant since, String cause) {}
 
     /**
-     * @param since when this node saw the last master go, or lost ZooKeeper, by its own clock; or when it started, if it has
-     *     seen none
-     * @param former who that was, or null
-     * @param epoch its epoch, or null
+     * A period without a master.
+     *
+     * @param since when this node saw the last master leave or lost its coordination, by this node's clock. If this
+     *     node has never seen a master, the start time of this node
+     * @param former the id of the last master, or null
+     * @param epoch the epoch of the last master, or null
      */
     public record Masterless(
             Instant since,
@@ -180,12 +188,12 @@ public record HaReport(
             @Nullable Long epoch) {}
 
     /**
-     * Tasks that have masters of their own.
+     * A group of tasks with its own masters.
      *
-     * @param partitions how many masters it may have: one for each partition of its keys, or one where it has none
-     * @param masters who leads how many of them, by id
-     * @param masterless those that nobody leads, or null
-     * @param drained ids of the nodes that are not to lead it, by an operator's order; left out when there are none
+     * @param partitions the number of partitions; 1 for a group without keys
+     * @param masters the nodes that own partitions, sorted by id
+     * @param masterless the partitions without a master, or null
+     * @param drained the ids of the nodes that an operator has drained for this group; omitted if empty
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record GroupInfo(
@@ -196,12 +204,14 @@ public record HaReport(
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Set<String> drained) {}
 
     /**
-     * @param id the node
-     * @param partitions how many it leads
-     * @param handingOver how many of these it is handing over, by the id of the next master; left out when there are none
-     * @param epoch of the last one that it got
-     * @param since when that was, by the clock of the node that decided it
-     * @param cause why
+     * A node that owns partitions of a group.
+     *
+     * @param id the node id
+     * @param partitions the number of owned partitions
+     * @param handingOver the number of partitions in hand-over, by the id of the next master; omitted if empty
+     * @param epoch the epoch of the node's most recent assignment
+     * @param since the time of that assignment, by the clock of the assigning node
+     * @param cause the reason for that assignment
      */
     public record GroupMaster(
             String id,
@@ -212,19 +222,22 @@ public record HaReport(
             String cause) {}
 
     /**
-     * @param partitions how many
-     * @param since when the first of them lost its master, as far as this node knows since its start
+     * The partitions of a group that have no master.
+     *
+     * @param partitions the number of such partitions
+     * @param since the earliest time at which one of them lost its master, as observed by this node
      */
     public record MasterlessPartitions(int partitions, Instant since) {}
 
     /**
-     * @param number its number
-     * @param master id of the node that leads it, or null
-     * @param next to whom that is handing it over, or null
-     * @param order by which an operator has put it there or wants it next, or null
-     * @param epoch of its master, or in which it lost it; 0 when it never had one
-     * @param since when that was
-     * @param cause why
+     * One partition of a group.
+     *
+     * @param master the id of the owner, or null
+     * @param next the id of the next owner during a hand-over, or null
+     * @param order the operator command that chose the current or next owner, or null
+     * @param epoch the epoch of the last change of owner; 0 if the partition never had an owner
+     * @param since the time of that change
+     * @param cause the reason for that change
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record PartitionInfo(
@@ -237,44 +250,43 @@ public record HaReport(
             String cause) {}
 
     /**
-     * @param id its name
-     * @param incarnation its incarnation
-     * @param at when it was gone, by this node's clock
-     * @param how how it went
+     * A node that has left the cluster.
+     *
+     * @param at the time of the departure, by this node's clock
      */
     public record DepartedNode(String id, String incarnation, Instant at, Departure how) {}
 
-    /** How a node goes. */
+    /** How a node left the cluster. */
     public enum Departure {
-        /** It said that it would stop. */
+        /** The node announced its shutdown. */
         IN_ORDER,
-        /** It could not be reached any more: it was killed, cut off or silent for too long. */
+        /** The node left without announcement: the process was killed, disconnected or unresponsive for too long. */
         VANISHED,
-        /** This node had no link to it and has not seen it. */
+        /** This node had no link to the departed node and could not observe the reason. */
         UNKNOWN
     }
 
     /**
-     * @param id its name
-     * @param incarnation its incarnation
-     * @param version of its application, or null where it has none
-     * @param uri where it answers
-     * @param since start of its process, by its own clock
-     * @param role its role as this node knows it
-     * @param leads of how many partitions it is master, by group; left out where it is of none
-     * @param state what it says of itself
-     * @param drained who has drained it, or null
-     * @param health what this node thinks of it
-     * @param masterEligible whether it may become master
-     * @param acceptsTasks whether it executes tasks
-     * @param weight its share of the work
-     * @param zone where it stands
-     * @param totals what it has counted, or null when it has not answered lately
-     * @param load of its machine and process by its last word over a link, or null without a link
-     * @param inFlight attempts that run or wait there by that word, or null
-     * @param oldestTask the longest running task there, or null
-     * @param running the twenty longest running there, the oldest first, or null
-     * @param tasksNotHere names of its tasks that this node lacks; null when it does not say which tasks it has
+     * A member of the cluster.
+     *
+     * @param version the application's version, or null
+     * @param uri the member's address
+     * @param since the start time of the process, by the member's clock
+     * @param role the member's role in the view of this node
+     * @param leads the number of owned partitions by group; omitted if empty
+     * @param state the state that the member has published
+     * @param drained the operator command that drained the member, or null
+     * @param health the member's health according to this node's failure detection
+     * @param masterEligible whether the member may become master
+     * @param acceptsTasks whether the member executes tasks
+     * @param weight the member's relative share of the work
+     * @param zone the member's zone, or null
+     * @param totals the member's statistics; null if the member has not responded recently
+     * @param load the load from the last heartbeat; null without a link
+     * @param inFlight the running and queued attempts from the last heartbeat, or null
+     * @param oldestTask the longest-running task, or null
+     * @param running up to twenty running tasks, oldest first, or null
+     * @param tasksNotHere the member's tasks that this node lacks; null if the member does not publish its tasks
      */
     public record MemberInfo(
             String id,
@@ -299,36 +311,46 @@ public record HaReport(
             @Nullable List<String> tasksNotHere) {}
 
     /**
+     * The health of a member according to this node.
+     *
      * @param status {@code UP}, {@code UNREACHABLE}, {@code SICK}, {@code SUSPECT}, {@code PROBING} or {@code RAMPING}
-     * @param reason why it is not up, or null
-     * @param since when that came about, by this node's clock
+     * @param reason why the member is not up, or null
+     * @param since the start of this status, by this node's clock
      */
     public record HealthInfo(String status, @Nullable String reason, Instant since) {}
 
     /**
-     * @param panic whether so many nodes look sick that none is left out
-     * @param sickTasks tasks that were overdue on several nodes, so that they are to blame and not the nodes
+     * The cluster-wide results of failure detection.
+     *
+     * @param panic whether so many nodes are sick that none is excluded
+     * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
+     *     the nodes
      */
     public record FailureDetectionInfo(boolean panic, List<SickTaskInfo> sickTasks) {}
 
     /**
-     * @param task name of the task
-     * @param nodes where it was overdue
-     * @param since when that was found out
+     * A task that was overdue on several nodes.
+     *
+     * @param nodes the ids of those nodes
+     * @param since the time of the detection
      */
     public record SickTaskInfo(String task, List<String> nodes, Instant since) {}
 
     /**
-     * @param at when, by the clock of the node that wrote it
-     * @param by who said so
-     * @param why his reason, or null
+     * The command that drained a node.
+     *
+     * @param at the time of the command, by the clock of the node that received the command
+     * @param by the operator's name
+     * @param why the operator's reason, or null
      */
     public record DrainInfo(Instant at, String by, @Nullable String why) {}
 
     /**
-     * @param system load average of the machine's last minute, or null where it has none
-     * @param heapUsed bytes
-     * @param heapMax bytes, or null where there is no limit
+     * The load of a node.
+     *
+     * @param system the machine's one-minute load average; null if unavailable
+     * @param heapUsed the used heap in bytes
+     * @param heapMax the maximum heap in bytes; null if unlimited
      */
     public record LoadInfo(
             @Nullable Double system,
@@ -336,18 +358,21 @@ public record HaReport(
             @Nullable Long heapMax) {}
 
     /**
-     * @param task name of the task
-     * @param taskId id of the execution
-     * @param runningMillis since it was taken on
+     * A task that is running on a node.
+     *
+     * @param task the task name
+     * @param taskId the id of the execution
+     * @param runningMillis the time since the node accepted the attempt
      */
     public record RunningTaskInfo(String task, String taskId, long runningMillis) {}
 
     /**
-     * @param at when this node saw it, the last time
-     * @param kind what kind of thing
-     * @param node whom it is about, or null
-     * @param text what happened, to be read after the node's name
-     * @param count how often in a row
+     * An event that this node has seen.
+     *
+     * @param at the time of the last occurrence
+     * @param node the affected node, or null
+     * @param text the description, which continues the node id
+     * @param count the number of consecutive occurrences
      */
     public record EventInfo(
             Instant at, EventKind kind, @Nullable String node, String text, int count) {
@@ -357,38 +382,38 @@ public record HaReport(
         }
     }
 
-    /** What can happen. */
+    /** The kinds of events. */
     public enum EventKind {
         JOINED,
         LEFT,
-        /** It takes tasks, or not any more, by its own or an operator's word. */
+        /** A node started or stopped accepting tasks, because of a shutdown or an operator command. */
         STATE,
         MASTER,
         NO_MASTER,
-        /** This node thinks otherwise of it. */
+        /** The health of a node changed. */
         HEALTH,
-        /** A durable task was taken from it. */
+        /** A durable task was reassigned from a lost node. */
         TASK_MOVED
     }
 
     /**
-     * @param name its name
-     * @param role which nodes may execute it
-     * @param nodes ids of the members that have it, or do not say which tasks they have, whatever their roles
-     * @param missingOn ids of the members that cannot execute it, and why: {@code has no such task} or
-     *     {@code has another signature}
-     * @param method the method behind it
-     * @param maxAttempts how often it may be started
-     * @param timeout of one attempt; null if a durable or scheduled task has none
-     * @param calls finished calls, made on any member
-     * @param perSecond of these, in the last seconds
-     * @param failures those that ended in an exception
-     * @param retries attempts beyond the first of a call
-     * @param p50Millis median duration of the last calls; this and the other times are estimated from those of the nodes
-     * @param p99Millis 99th percentile of the last calls
-     * @param executed successful runs
-     * @param usualMillis median of the last of these, or null before the first
-     * @param byNode the same of each member on which it was called or executed
+     * A task with its cluster-wide statistics. All durations are estimated from the values of the individual nodes.
+     *
+     * @param role which nodes may execute the task
+     * @param nodes the ids of the members, in any role, that have the task or do not publish their tasks
+     * @param missingOn the reason by id for each member that lacks the task or has another signature
+     * @param method the class and name of the annotated method
+     * @param maxAttempts the maximum number of attempts per call
+     * @param timeout the timeout of one attempt; null if a durable or scheduled task has none
+     * @param calls the finished calls of all members
+     * @param perSecond the recent rate of calls
+     * @param failures the calls that ended with an exception
+     * @param retries the attempts after the first attempt of each call
+     * @param p50Millis the median duration of recent calls
+     * @param p99Millis the 99th percentile of recent calls
+     * @param executed the successful executions
+     * @param usualMillis the median duration of recent successful executions; null before the first
+     * @param byNode the statistics of each member that has called or executed the task
      */
     public record TaskReport(
             String name,
@@ -408,7 +433,10 @@ public record HaReport(
             @Nullable Double usualMillis,
             Map<String, TaskOnNode> byNode) {}
 
-    /** The figures of a {@link TaskReport} on one node since its start: calls count where they are made, runs where they are executed. */
+    /**
+     * The statistics of a {@link TaskReport} on one node since its start. Calls count on the calling node, executions
+     * on the executing node.
+     */
     public record TaskOnNode(
             long calls,
             double perSecond,
@@ -420,28 +448,29 @@ public record HaReport(
             @Nullable Double usualMillis) {}
 
     /**
-     * The figures of all tasks together, as those of a {@link TaskReport}.
+     * The sum of the statistics of all tasks; see {@link TaskReport}.
      *
-     * @param queued attempts that wait for a thread now
+     * @param queued the attempts that are waiting for a thread
      */
     public record CallTotals(long calls, double perSecond, long failures, long retries, long executed, int queued) {}
 
     /**
-     * Calls of a task that no node takes now.
+     * The calls of one task that are waiting for an eligible node.
      *
-     * @param node where they wait
-     * @param calls how many
-     * @param longestMillis for how long the first of them has
-     * @param reason why that one does
+     * @param node the calling node
+     * @param calls the number of waiting calls
+     * @param longestMillis how long the oldest call has waited
+     * @param reason why the oldest call is waiting
      */
     public record BlockedCallsInfo(String task, String node, int calls, long longestMillis, String reason) {}
 
     /**
-     * @param state of the connection
-     * @param since when that came about
-     * @param connectString where ZooKeeper is
-     * @param sessionTimeout as negotiated
-     * @param problem what an operator should know, or null
+     * The connection to the coordination store.
+     *
+     * @param since the time of the last change of state
+     * @param connectString the address of ZooKeeper or of the database
+     * @param sessionTimeout the negotiated session timeout
+     * @param problem a problem for the operator, or null
      */
     public record CoordinationInfo(
             String state,
@@ -451,12 +480,13 @@ public record HaReport(
             @Nullable String problem) {}
 
     /**
-     * @param epoch of the new master
-     * @param node the new master
-     * @param incarnation its incarnation
-     * @param since when, by its own clock
-     * @param cause why
-     * @param gapMillis from the former master's last sign of life to the new one, or null where there was none
+     * A change of the cluster's master.
+     *
+     * @param epoch the new epoch
+     * @param node the id of the new master
+     * @param since the time of the promotion, by the new master's clock
+     * @param cause the reason for the change
+     * @param gapMillis the time from the former master's last heartbeat to the promotion; null without a former master
      */
     public record MasterChangeInfo(
             long epoch,

@@ -30,7 +30,10 @@ import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers what this node knows of the cluster. Asks no store, so it answers also while ZooKeeper is away. */
+/**
+ * Builds the {@link HaReport} from this node's view of the cluster. The reporter queries no store, so reports are
+ * available during a store outage. Thread-safe.
+ */
 public final class HaReporter {
 
     private final String clusterName;
@@ -85,7 +88,7 @@ public final class HaReporter {
         this.clock = clock;
     }
 
-    /** What this node has counted, for another that asks. Thread-safe. */
+    /** Returns this node's statistics as JSON, in response to a poll from another node. */
     public byte[] statistics() {
         return StatisticsPoller.write(ownStatistics());
     }
@@ -94,7 +97,7 @@ public final class HaReporter {
         return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor);
     }
 
-    /** With the figures of all nodes, for which it may wait a second. */
+    /** Returns the report with the statistics of all nodes. Waits up to one second for their responses. */
     HaReport report() {
         ClusterView view = cluster.view();
         List<Node> others = view.members().stream()
@@ -108,34 +111,34 @@ public final class HaReporter {
     HaReport report(ClusterStatistics statistics) {
         ClusterView view = cluster.view();
         HaReport.OwnNode self = ownNode(view);
-        StatusEvaluator.StatusInput known = statusInput(view, self, statistics);
+        StatusEvaluator.StatusInput input = statusInput(view, self, statistics);
         return new HaReport(
-                known.now(),
-                StatusEvaluator.evaluate(known, firstSeen),
+                input.now(),
+                StatusEvaluator.evaluate(input, firstSeen),
                 clusterName,
                 architecture.topology(),
                 architecture,
                 self,
-                known.master(),
-                known.masterless(),
-                known.members(),
-                known.groups(),
-                known.departed(),
+                input.master(),
+                input.masterless(),
+                input.members(),
+                input.groups(),
+                input.departed(),
                 statistics.totals(),
                 registry.get().all().stream()
                         .map(task -> task(view, task, statistics.byNode(task.name())))
                         .toList(),
                 statistics.blocked(),
-                known.failureDetection(),
-                known.coordination(),
+                input.failureDetection(),
+                input.coordination(),
                 history(),
                 appointed(view.commands().appointment()),
                 view.commands().actions(),
                 events.events(),
-                known.standby());
+                input.standby());
     }
 
-    /** How the cluster is: the same wherever it is shown. */
+    /** Evaluates the cluster status without polling other nodes. */
     HaReport.ClusterStatus status() {
         ClusterView view = cluster.view();
         return StatusEvaluator.evaluate(statusInput(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
@@ -145,9 +148,9 @@ public final class HaReporter {
         return supervisor.failure();
     }
 
-    /** Whether tasks of this kind can run now; null where this application has none. Thread-safe. */
-    public @Nullable Boolean canRun(HaReport.TaskCategory work) {
-        return status().canRun().get(work);
+    /** Returns whether tasks of this category can run, or null if the application has no such tasks. */
+    public @Nullable Boolean canRun(HaReport.TaskCategory category) {
+        return status().canRun().get(category);
     }
 
     private StatusEvaluator.StatusInput statusInput(
@@ -193,13 +196,13 @@ public final class HaReporter {
                         appointment.nodeId(), appointment.demoted(), appointment.at(), appointment.by());
     }
 
-    /** Each partition of a group; null when there is no such group. */
+    /** Returns the partitions of a group, or null if the group does not exist. */
     @Nullable
     List<HaReport.PartitionInfo> partitions(String group) {
         return new GroupReporter(cluster.view(), events.departed()).partitions(group);
     }
 
-    /** Why the task's calls go where they go; null when there is no such task. */
+    /** Explains the routing of the task's calls. Returns null if the task does not exist. */
     @Nullable
     Explanation explain(String taskName, @Nullable String key) {
         return registry.get()
@@ -228,7 +231,10 @@ public final class HaReporter {
                         master.nodeId(), master.incarnation(), master.epoch(), master.since(), master.cause());
     }
 
-    /** Without coordination the last known master stands here; but each node knows of its own lease, and says so to the others. */
+    /**
+     * Returns the current period without a master, or null. During a coordination outage the view keeps the last known
+     * master, but that master detects the expiry of its own lease and reports the expiry in its heartbeats.
+     */
     private HaReport.@Nullable Masterless masterless(ClusterView view, HaReport.OwnNode self) {
         Master master = view.master();
         Coordination.CoordinationStatus connection = coordination.status();
@@ -255,12 +261,12 @@ public final class HaReporter {
 
     private static HaReport.TaskReport task(
             ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
-        HaReport.TaskOnNode figures = ClusterStatistics.sum(byNode.values());
+        HaReport.TaskOnNode statistics = ClusterStatistics.sum(byNode.values());
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
             node.findIncompatibility(task.nameOn(node), task.signature())
-                    .ifPresentOrElse(lack -> missingOn.put(node.id(), lack), () -> nodes.add(node.id()));
+                    .ifPresentOrElse(reason -> missingOn.put(node.id(), reason), () -> nodes.add(node.id()));
         }
         return new HaReport.TaskReport(
                 task.name(),
@@ -271,14 +277,14 @@ public final class HaReporter {
                         + task.method().getName(),
                 task.retry().maxAttempts(),
                 timeout(task),
-                figures.calls(),
-                figures.perSecond(),
-                figures.failures(),
-                figures.retries(),
-                figures.p50Millis(),
-                figures.p99Millis(),
-                figures.executed(),
-                figures.usualMillis(),
+                statistics.calls(),
+                statistics.perSecond(),
+                statistics.failures(),
+                statistics.retries(),
+                statistics.p50Millis(),
+                statistics.p99Millis(),
+                statistics.executed(),
+                statistics.usualMillis(),
                 byNode);
     }
 

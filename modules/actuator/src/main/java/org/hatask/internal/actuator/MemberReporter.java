@@ -18,10 +18,10 @@ import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.NodeReport;
 import org.jspecify.annotations.Nullable;
 
-/** What this node knows of the members: their records, their last word over a link, and its own judgement. */
+/** Reports the members by combining their registrations, their last heartbeats and this node's failure detection. */
 final class MemberReporter {
 
-    /** Of what runs on a node, the longest that a report names. */
+    /** The number of longest-running tasks that are listed per node. */
     private static final int MAX_RUNNING_TASKS = 20;
 
     private final Supplier<TaskRegistry> registry;
@@ -34,7 +34,6 @@ final class MemberReporter {
         this.health = health;
     }
 
-    /** @param groups who leads what */
     List<HaReport.MemberInfo> members(ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics) {
         List<LinkInfo> links = transport.links();
         Map<String, Map<String, Integer>> leads = new HashMap<>();
@@ -77,7 +76,7 @@ final class MemberReporter {
                 tasksNotHere(node));
     }
 
-    /** Whether the master itself says that it leads no more, as its lease is over. */
+    /** Returns whether the master's last heartbeat reports that its lease has expired. */
     boolean masterReportsExpiredLease(ClusterView view) {
         Node master = view.masterNode().orElse(null);
         NodeReport report = master == null ? null : lastReport(master, transport.links());

@@ -13,11 +13,11 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node has counted since its start, as it travels to another that asks.
+ * The statistics of one node since its start. Nodes exchange this record as JSON.
  *
- * @param queued attempts that wait for a thread
- * @param tasks by name, those that were called or executed there
- * @param blocked calls that wait there for a node
+ * @param queued the attempts that are waiting for a thread
+ * @param tasks the statistics by name of the tasks that the node has called or executed
+ * @param blocked the node's calls that are waiting for an eligible node
  */
 record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.BlockedCallsInfo> blocked) {
 
@@ -25,7 +25,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
         tasks = Map.copyOf(tasks);
         blocked = List.copyOf(blocked);
         if (!tasks.values().stream().allMatch(task -> task.perSecond() >= 0 && task.perSecond() <= task.calls())) {
-            throw new IllegalArgumentException("a rate that cannot be");
+            throw new IllegalArgumentException("The call rate of a task must be between 0 and its number of calls");
         }
     }
 

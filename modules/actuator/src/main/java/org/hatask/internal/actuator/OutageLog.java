@@ -16,14 +16,16 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Says in the log that tasks cannot run, why and what to do, once that lasts longer than an election; and when they can again. That the
- * store of durable tasks is silent is told elsewhere. Looks every five seconds while the application runs, on a thread of its own.
+ * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the
+ * recovery. Outages of the task store are logged by the durable module instead.
+ *
+ * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state.
  */
 public final class OutageLog implements SmartLifecycle {
 
     private static final long PERIOD_SECONDS = 5;
 
-    /** How many looks in a row an election may take. */
+    /** The number of consecutive failed checks that an ordinary election may cause. */
     private static final int TOLERATED_CHECKS = 2;
 
     private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
@@ -45,18 +47,18 @@ public final class OutageLog implements SmartLifecycle {
     void check() {
         HaReport.ClusterStatus now = status.get();
         Set<TaskCategory> blocked = EnumSet.noneOf(TaskCategory.class);
-        now.canRun().forEach((work, can) -> {
-            if (!can && work != TaskCategory.DURABLE) {
-                blocked.add(work);
+        now.canRun().forEach((category, can) -> {
+            if (!can && category != TaskCategory.DURABLE) {
+                blocked.add(category);
             }
         });
         failedChecks = blocked.isEmpty() ? 0 : failedChecks + 1;
-        String over = logged.stream()
-                .filter(work -> !blocked.contains(work))
+        String recovered = logged.stream()
+                .filter(category -> !blocked.contains(category))
                 .map(TaskCategory::name)
                 .collect(Collectors.joining(" and "));
-        if (!over.isEmpty()) {
-            log.info("{} tasks can run again", over);
+        if (!recovered.isEmpty()) {
+            log.info("{} tasks can run again", recovered);
             logged.retainAll(blocked);
         }
         if (failedChecks > TOLERATED_CHECKS && !blocked.equals(logged)) {
@@ -77,7 +79,7 @@ public final class OutageLog implements SmartLifecycle {
         try {
             check();
         } catch (RuntimeException e) {
-            log.error("Whether tasks can run could not be judged; trying again", e);
+            log.error("Could not evaluate the cluster status. Retrying at the next check", e);
         }
     }
 

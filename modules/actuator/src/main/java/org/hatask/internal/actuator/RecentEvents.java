@@ -30,9 +30,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.event.EventListener;
 
 /**
- * Remembers what this node has seen of the cluster since its start: the last {@value #MAX_EVENTS} events, and who left; warns of those who did so
- * without a word. Told on the
- * thread of all events, read by any; its monitor guards all.
+ * Records the last {@value #MAX_EVENTS} cluster events and the departed nodes, and logs a warning for an unexpected
+ * departure. The event thread writes, and any thread may read. The monitor of this object guards the state.
  */
 public final class RecentEvents implements ClusterListener {
 
@@ -48,25 +47,29 @@ public final class RecentEvents implements ClusterListener {
     private final Deque<HaReport.EventInfo> events = new ArrayDeque<>();
     private final Map<String, HaReport.DepartedNode> departed = new LinkedHashMap<>();
 
-    /** Incarnations of members that could not be reached by the last word on their health. */
+    /** The incarnations of the members whose last health status was UNREACHABLE. */
     private final Set<String> unreachable = new HashSet<>();
 
-    /** @param leaving whether a node has said over a link that it is about to stop */
+    /**
+     * Creates the recorder.
+     *
+     * @param leaving tests whether a node has announced its shutdown over a link
+     */
     public RecentEvents(Predicate<Node> leaving, Clock clock) {
         this.leaving = leaving;
         this.clock = clock;
     }
 
-    /** The oldest first. */
+    /** Returns the events, oldest first. */
     synchronized List<HaReport.EventInfo> events() {
         return List.copyOf(events);
     }
 
-    /** Who left within the last hour and has not come back, the first one first. */
+    /** Returns the nodes that left within the last hour and have not returned, oldest first. */
     synchronized List<HaReport.DepartedNode> departed() {
-        Instant begin = clock.instant().minus(DEPARTED_RETENTION);
+        Instant cutoff = clock.instant().minus(DEPARTED_RETENTION);
         return departed.values().stream()
-                .filter(node -> node.at().isAfter(begin))
+                .filter(node -> node.at().isAfter(cutoff))
                 .toList();
     }
 
@@ -86,32 +89,36 @@ public final class RecentEvents implements ClusterListener {
         unreachable.retainAll(after.members().stream().map(Node::incarnation).toList());
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
-            add(HaReport.EventKind.MASTER, master.nodeId(), "leads in epoch " + master.epoch() + ": " + master.cause());
+            add(
+                    HaReport.EventKind.MASTER,
+                    master.nodeId(),
+                    "became master in epoch " + master.epoch() + ": " + master.cause());
         } else if (master == null && before.master() != null) {
             add(
                     HaReport.EventKind.NO_MASTER,
                     before.master().nodeId(),
-                    "leads no more, epoch " + before.master().epoch() + " is over; there is no master");
+                    "is no longer master, epoch " + before.master().epoch() + " has ended; there is no master");
         }
         if (before.assignment().lastEpoch() != 0) {
             recordGroupTakeovers(before.assignment(), after.assignment());
         }
     }
 
-    /** What was handed over as planned is no event: to spread the work is routine. */
+    /** Records takeovers of partitions. Planned hand-overs are routine rebalancing and are not recorded. */
     private void recordGroupTakeovers(Assignment before, Assignment after) {
-        Map<String, Map<String, Integer>> taken = new TreeMap<>();
+        Map<String, Map<String, Integer>> takeovers = new TreeMap<>();
         after.groups().forEach((group, states) -> {
             for (int number = 0; number < states.size(); number++) {
                 Leader master = states.get(number).master();
-                PartitionState was = before.state(new Partition(group, number));
-                if (master != null && !master.equals(was.master()) && !master.equals(was.next())) {
-                    taken.computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
+                PartitionState previous = before.state(new Partition(group, number));
+                if (master != null && !master.equals(previous.master()) && !master.equals(previous.next())) {
+                    takeovers
+                            .computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
                             .merge(group, 1, Integer::sum);
                 }
             }
         });
-        taken.forEach((node, groups) ->
+        takeovers.forEach((node, groups) ->
                 add(HaReport.EventKind.MASTER, node, "took over " + GroupReporter.formatGroups(groups)));
     }
 
@@ -123,14 +130,14 @@ public final class RecentEvents implements ClusterListener {
     private void recordDeparture(Node node, ClusterView before, ClusterView after) {
         HaReport.Departure how = departure(node, before);
         if (how == HaReport.Departure.VANISHED && !node.isSameProcessAs(after.self())) {
-            log.warn("Node {} is gone and did not sign off: see the end of its log, and start it again", node.id());
+            log.warn("Node {} left the cluster unexpectedly. Check the end of its log, and restart it", node.id());
         }
         add(
                 HaReport.EventKind.LEFT,
                 node.id(),
                 switch (how) {
-                    case IN_ORDER -> "left in order";
-                    case VANISHED -> "is gone and did not sign off";
+                    case IN_ORDER -> "shut down gracefully";
+                    case VANISHED -> "left the cluster unexpectedly";
                     case UNKNOWN -> "left";
                 });
         if (after.member(node.id()).isEmpty()) {
@@ -143,17 +150,18 @@ public final class RecentEvents implements ClusterListener {
     }
 
     /**
-     * A node that stops in order says so, hands its masterships over and can be reached until it has left. What it said may have been
-     * missed, but not that it handed them over.
+     * Classifies a departure. In a graceful shutdown, a node announces the shutdown, hands over its masterships and
+     * stays reachable. This node may miss the announcement, but a node that was still a master or was unreachable did
+     * not shut down gracefully.
      */
     private HaReport.Departure departure(Node node, ClusterView before) {
         if (node.state() == NodeState.DRAINING || leaving.test(node)) {
             return HaReport.Departure.IN_ORDER;
         }
         Master last = before.master() != null ? before.master() : before.formerMaster();
-        boolean led = last != null && last.is(node)
+        boolean wasMaster = last != null && last.is(node)
                 || before.assignment().leaders().stream().anyMatch(leader -> leader.is(node));
-        return led || unreachable.contains(node.incarnation())
+        return wasMaster || unreachable.contains(node.incarnation())
                 ? HaReport.Departure.VANISHED
                 : HaReport.Departure.UNKNOWN;
     }
@@ -164,7 +172,7 @@ public final class RecentEvents implements ClusterListener {
                     HaReport.EventKind.STATE,
                     after.id(),
                     switch (after.state()) {
-                        case UP -> "takes tasks again";
+                        case UP -> "accepts tasks again";
                         case DRAINING -> "is about to stop";
                         case DRAINED -> "was drained by an operator";
                     });
@@ -173,7 +181,7 @@ public final class RecentEvents implements ClusterListener {
 
     @EventListener
     synchronized void on(NodeHealthChangedEvent event) {
-        boolean well = event.after() == NodeHealthChangedEvent.Status.UP;
+        boolean healthy = event.after() == NodeHealthChangedEvent.Status.UP;
         if (event.after() == NodeHealthChangedEvent.Status.UNREACHABLE) {
             unreachable.add(event.node().incarnation());
         } else {
@@ -182,7 +190,7 @@ public final class RecentEvents implements ClusterListener {
         add(
                 HaReport.EventKind.HEALTH,
                 event.node().id(),
-                "is " + event.after() + ", was " + event.before() + (well ? "" : ": " + event.reason()));
+                "is " + event.after() + ", was " + event.before() + (healthy ? "" : ": " + event.reason()));
     }
 
     @EventListener
@@ -193,7 +201,10 @@ public final class RecentEvents implements ClusterListener {
                 "lost a durable task " + event.task() + ", which is " + event.state() + " now");
     }
 
-    /** The same thing over and over, such as a thousand tasks of one node, is one event. */
+    /**
+     * Adds an event. Identical consecutive events, such as a thousand reassigned tasks of one node, are merged into
+     * one.
+     */
     private synchronized void add(HaReport.EventKind kind, @Nullable String node, String text) {
         String line = OneLine.of(text, MAX_TEXT_LENGTH);
         HaReport.EventInfo last = events.peekLast();

@@ -2,7 +2,10 @@ package org.hatask.internal.actuator;
 
 import java.util.Locale;
 
-/** The sections of docs/operations.md that say what to do about a concern. */
+/**
+ * The sections of docs/operations.md that describe the remedy for a concern. Each name must match the anchor of a
+ * heading.
+ */
 enum Runbook {
     NO_MASTER,
     GROUP_WITHOUT_MASTER,
@@ -24,7 +27,7 @@ enum Runbook {
     STANDBY_FAILED,
     ENGINE_FAILED;
 
-    /** Such as {@code no-master}, the anchor of its heading. */
+    /** Returns the anchor of the heading, such as {@code no-master}. */
     String anchor() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

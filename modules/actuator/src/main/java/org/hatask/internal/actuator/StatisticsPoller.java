@@ -21,15 +21,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Asks the other nodes for their statistics, only while somebody looks and at most once a second, however many do. The first look
- * waits a moment for the answers; later ones get the last answers at once. So a node that hangs holds up one look, and is then
- * shown without figures. Thread-safe.
+ * Polls the other nodes for their statistics on demand, about once per second at most. The first request waits briefly
+ * for the responses, and later requests get the cached responses. A hanging node therefore delays one request and is
+ * then reported without statistics. Thread-safe.
  */
 final class StatisticsPoller {
 
     private static final Logger log = LoggerFactory.getLogger(StatisticsPoller.class);
 
-    /** A little less than the time between two looks of the console. */
+    /** Slightly less than the console's refresh interval. */
     private static final long PERIOD_NANOS = Duration.ofMillis(900).toNanos();
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
@@ -41,7 +41,7 @@ final class StatisticsPoller {
     private final Function<Node, CompletableFuture<byte[]>> transport;
     private final LongSupplier nanoTime;
 
-    /** By incarnation. */
+    /** The polled nodes by incarnation. */
     private final Map<String, PolledNode> peers = new ConcurrentHashMap<>();
 
     StatisticsPoller(Function<Node, CompletableFuture<byte[]>> transport, LongSupplier nanoTime) {
@@ -49,18 +49,21 @@ final class StatisticsPoller {
         this.nanoTime = nanoTime;
     }
 
-    /** By id, of those nodes whose last answer is three seconds old at most. Waits for a second at most. */
+    /**
+     * Returns the statistics by node id, for the nodes that have responded within the last three seconds. Waits for at
+     * most one second.
+     */
     Map<String, NodeStatistics> poll(List<Node> others) {
         peers.keySet().retainAll(others.stream().map(Node::incarnation).toList());
         long now = nanoTime.getAsLong();
-        Map<String, CompletableFuture<byte[]>> answers = new HashMap<>();
-        others.forEach(node -> answers.put(
+        Map<String, CompletableFuture<byte[]>> responses = new HashMap<>();
+        others.forEach(node -> responses.put(
                 node.id(),
                 peers.computeIfAbsent(node.incarnation(), any -> new PolledNode())
                         .poll(node, now)));
         Map<String, NodeStatistics> found = new HashMap<>();
-        answers.forEach((id, answer) -> {
-            NodeStatistics statistics = read(id, answer.join());
+        responses.forEach((id, response) -> {
+            NodeStatistics statistics = read(id, response.join());
             if (statistics != null) {
                 found.put(id, statistics);
             }
@@ -70,13 +73,16 @@ final class StatisticsPoller {
 
     private record CachedResponse(byte[] json, long atNanos) {}
 
-    /** One other process. Its monitor guards what was asked; the answer comes on a thread of the links. */
+    /**
+     * The polling state of one node. The monitor of this object guards the request. The response arrives on a link
+     * thread.
+     */
     private final class PolledNode {
 
         private @Nullable CompletableFuture<byte[]> request;
         private long requestedNanos;
 
-        /** The answer to that question, or no bytes when patience is over. */
+        /** Completes with the response to the current request, or with an empty array after the timeout. */
         private CompletableFuture<byte[]> responseOrTimeout = new CompletableFuture<>();
 
         private volatile @Nullable CachedResponse last;
@@ -84,17 +90,17 @@ final class StatisticsPoller {
         synchronized CompletableFuture<byte[]> poll(Node node, long now) {
             if (request == null || now - requestedNanos >= PERIOD_NANOS) {
                 requestedNanos = now;
-                CompletableFuture<byte[]> asked = transport.apply(node);
-                if (asked != request) {
-                    request = asked;
-                    asked.thenAccept(json -> last = new CachedResponse(json, nanoTime.getAsLong()));
+                CompletableFuture<byte[]> current = transport.apply(node);
+                if (current != request) {
+                    request = current;
+                    current.thenAccept(json -> last = new CachedResponse(json, nanoTime.getAsLong()));
                     responseOrTimeout =
-                            asked.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                            current.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                 }
             }
-            CachedResponse known = last;
-            return known != null && now - known.atNanos() <= MAX_AGE_NANOS
-                    ? CompletableFuture.completedFuture(known.json())
+            CachedResponse cached = last;
+            return cached != null && now - cached.atNanos() <= MAX_AGE_NANOS
+                    ? CompletableFuture.completedFuture(cached.json())
                     : responseOrTimeout;
         }
     }

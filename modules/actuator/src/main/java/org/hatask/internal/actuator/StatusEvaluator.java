@@ -25,8 +25,9 @@ import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges how the cluster is, from what this node knows: which tasks can run now, and what an operator should look at. The only place that
- * does: endpoint, console, health and metrics show what comes out of it.
+ * Evaluates the cluster status from the view of this node: which tasks can run, and which concerns need an operator's
+ * attention. The endpoint, the console, the health indicator and the metrics all show this result. Each instance
+ * performs one evaluation on one thread.
  */
 final class StatusEvaluator {
 
@@ -38,15 +39,15 @@ final class StatusEvaluator {
     private final List<Concern> found = new ArrayList<>();
 
     /**
-     * What the judgement goes by.
+     * The input of an evaluation.
      *
-     * @param now when it is made
-     * @param master the master, the last one known without coordination, or null
-     * @param masterless since when there is none, or null
-     * @param manualElection whether operators decide who is master
-     * @param roles of the tasks that this application has, but for durable ones
-     * @param durable how its durable tasks are, or null where it has none
-     * @param engineFailure why the engine of this node has failed, or null
+     * @param now the time of the evaluation
+     * @param master the master, or null. During a coordination outage, this is the last known master
+     * @param masterless the current period without a master, or null
+     * @param manualElection whether an operator chooses the master
+     * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
+     * @param durable the status of durable tasks, or null if the application has none
+     * @param engineFailure the failure of this node's engine, or null
      */
     record StatusInput(
             Instant now,
@@ -64,12 +65,12 @@ final class StatusEvaluator {
             @Nullable DurableStatus durable,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
-    private StatusEvaluator(StatusInput known) {
-        this.input = known;
+    private StatusEvaluator(StatusInput input) {
+        this.input = input;
     }
 
-    static HaReport.ClusterStatus evaluate(StatusInput known, ConcernTimestamps firstSeen) {
-        return new StatusEvaluator(known).evaluate(firstSeen);
+    static HaReport.ClusterStatus evaluate(StatusInput input, ConcernTimestamps firstSeen) {
+        return new StatusEvaluator(input).evaluate(firstSeen);
     }
 
     private HaReport.ClusterStatus evaluate(ConcernTimestamps firstSeen) {
@@ -92,33 +93,34 @@ final class StatusEvaluator {
                 .forEach(node -> warn(
                         Runbook.NODE_GONE,
                         node.id(),
-                        "is gone and did not sign off",
+                        "left the cluster unexpectedly",
                         node.at(),
-                        "Start it again; it is forgotten after an hour"));
+                        "Restart the node. This concern expires after an hour"));
         checkFailures();
         found.sort(Comparator.comparing(Concern::severity).reversed());
-        Severity gravest = found.isEmpty() ? Severity.INFO : found.get(0).severity();
+        Severity highestSeverity =
+                found.isEmpty() ? Severity.INFO : found.get(0).severity();
         StatusLevel level =
-                switch (gravest) {
+                switch (highestSeverity) {
                     case INFO -> StatusLevel.OK;
                     case WARNING -> StatusLevel.DEGRADED;
                     case CRITICAL -> StatusLevel.OUTAGE;
                 };
         List<Concern> dated = firstSeen.addStartTimes(found, input.now());
         return new HaReport.ClusterStatus(
-                level, level == StatusLevel.OK ? null : earliest(dated, gravest), summary(), canRun, dated);
+                level, level == StatusLevel.OK ? null : earliest(dated, highestSeverity), summary(), canRun, dated);
     }
 
-    // ---- which tasks can run
+    // ---- Which tasks can run
 
-    private void evaluate(TaskCategory work, @Nullable Concern obstacle) {
-        canRun.put(work, obstacle == null);
-        if (obstacle != null) {
-            found.add(obstacle);
+    private void evaluate(TaskCategory category, @Nullable Concern problem) {
+        canRun.put(category, problem == null);
+        if (problem != null) {
+            found.add(problem);
         }
     }
 
-    /** Why a call for the master would not be executed; null when it would. */
+    /** Returns why MASTER tasks cannot run, or null if they can. */
     private @Nullable Concern masterProblem() {
         HaReport.MasterInfo master = input.master();
         HaReport.Masterless masterless = input.masterless();
@@ -135,9 +137,9 @@ final class StatusEvaluator {
             return critical(
                     Runbook.NO_MASTER,
                     master.id(),
-                    "is master and no member, so that no call reaches it",
+                    "is master but not a member, so calls cannot reach it",
                     null,
-                    "See its log");
+                    "Check the node's log");
         }
         if (isUnreachable(node)) {
             return critical(
@@ -152,21 +154,21 @@ final class StatusEvaluator {
                 : critical(
                         Runbook.NO_MASTER,
                         node.id(),
-                        "is master and takes no tasks from others",
+                        "is master but does not accept tasks from other nodes",
                         null,
-                        "Its log says why");
+                        "Check the node's log");
     }
 
     private String noMasterAdvice() {
         if (!isConnected()) {
-            return "There is a master again when " + (isDatabase() ? "the database" : "ZooKeeper") + " answers";
+            return "A master is elected when " + (isDatabase() ? "the database" : "ZooKeeper") + " is reachable again";
         }
         if (input.manualElection()) {
             return "Promote a node, or start the last master again";
         }
         return input.members().stream().anyMatch(node -> node.masterEligible() && isAvailable(node) && !isMaster(node))
-                ? "Another node is elected by itself, within the session timeout"
-                : "Start or resume a node that may be master";
+                ? "Another node is elected automatically within the session timeout"
+                : "Start or resume a master-eligible node";
     }
 
     private void checkGroups() {
@@ -176,44 +178,44 @@ final class StatusEvaluator {
                     critical(
                             Runbook.GROUP_WITHOUT_MASTER,
                             null,
-                            "No node leads a group",
+                            "No group has a master",
                             input.masterless().since(),
                             noMasterAdvice()));
             return;
         }
-        List<Concern> obstacles = new ArrayList<>();
+        List<Concern> problems = new ArrayList<>();
         Map<String, Integer> masterless = new TreeMap<>();
         Instant since = input.now();
         for (HaReport.GroupInfo group : input.groups()) {
             group.drained().forEach(node -> inform(node, "is drained for group " + group.name(), null));
-            HaReport.MasterlessPartitions some = group.masterless();
-            if (some != null && isLongerThanAnElection(some.since())) {
-                masterless.put(group.name(), some.partitions());
-                since = some.since().isBefore(since) ? some.since() : since;
+            HaReport.MasterlessPartitions partitions = group.masterless();
+            if (partitions != null && isLongerThanAnElection(partitions.since())) {
+                masterless.put(group.name(), partitions.partitions());
+                since = partitions.since().isBefore(since) ? partitions.since() : since;
             }
         }
         if (!masterless.isEmpty()) {
-            obstacles.add(
-                    critical(
-                            Runbook.GROUP_WITHOUT_MASTER,
-                            null,
-                            "No node leads " + GroupReporter.formatGroups(masterless),
-                            since,
-                            input.master() == null || input.masterless() != null
-                                    ? "One will as soon as there is a master of the cluster"
-                                    : "Start a node that may be master, or resume one: with 'group' where it is drained for that"));
+            problems.add(critical(
+                    Runbook.GROUP_WITHOUT_MASTER,
+                    null,
+                    "There is no master for " + GroupReporter.formatGroups(masterless),
+                    since,
+                    input.master() == null || input.masterless() != null
+                            ? "Groups are assigned as soon as the cluster has a master"
+                            : "Start or resume a master-eligible node. If a node is drained for the group, resume it "
+                                    + "with the parameter 'group'"));
         }
         input.members().stream()
                 .filter(this::blocksGroups)
                 .map(node -> critical(
                         Runbook.GROUP_WITHOUT_MASTER,
                         node.id(),
-                        "leads " + GroupReporter.formatGroups(node.leads()) + " and cannot be reached",
+                        "is master of " + GroupReporter.formatGroups(node.leads()) + " and cannot be reached",
                         node.health().since(),
-                        "See that it runs, and its address"))
-                .forEach(obstacles::add);
-        canRun.put(TaskCategory.GROUP, obstacles.isEmpty());
-        found.addAll(obstacles);
+                        "Check that the node is running and that its address is correct"))
+                .forEach(problems::add);
+        canRun.put(TaskCategory.GROUP, problems.isEmpty());
+        found.addAll(problems);
     }
 
     private boolean blocksGroups(HaReport.MemberInfo node) {
@@ -222,7 +224,10 @@ final class StatusEvaluator {
                 && isLongerThanAnElection(node.health().since());
     }
 
-    /** What others are about to take over is none of an operator's business. */
+    /**
+     * Returns whether a problem has outlasted the session timeout. Shorter problems are resolved by failover and need
+     * no operator.
+     */
     private boolean isLongerThanAnElection(Instant since) {
         return since.isBefore(input.now().minus(input.coordination().sessionTimeout()));
     }
@@ -233,23 +238,23 @@ final class StatusEvaluator {
                 : critical(
                         Runbook.NO_NODE_FOR_TASKS,
                         null,
-                        "No node takes " + role + " tasks",
+                        "No node accepts " + role + " tasks",
                         null,
-                        "Start or resume a node" + (role == Role.WORKER ? " beside the master" : ""));
+                        "Start or resume a node" + (role == Role.WORKER ? " other than the master" : ""));
     }
 
     private void checkDurableTasks(DurableStatus durable) {
-        TaskStoreOutage silence = durable.outage();
+        TaskStoreOutage outage = durable.outage();
         evaluate(
                 TaskCategory.DURABLE,
-                silence == null
+                outage == null
                         ? null
                         : critical(
                                 Runbook.DURABLE_STORE_SILENT,
                                 null,
-                                "The store of durable tasks does not answer: " + silence.problem(),
-                                silence.since(),
-                                "See to the database, or ZooKeeper, that keeps them; they wait and are not lost"));
+                                "The task store does not respond: " + outage.problem(),
+                                outage.since(),
+                                "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost"));
         durable.failures()
                 .forEach(failed -> warn(
                         Runbook.TASKS_FAILED,
@@ -282,7 +287,7 @@ final class StatusEvaluator {
                         TaskCounts.format(tasks.waiting()) + " durable tasks " + tasks.task() + " cannot be executed: "
                                 + tasks.why(),
                         null,
-                        "Start a node that has the task as it was, or cancel them"));
+                        "Start a node that has the task with the same signature, or cancel the tasks"));
         if (durable.withoutKey() > 0) {
             warn(
                     Runbook.DURABLE_TASKS_WITHOUT_KEY,
@@ -328,7 +333,7 @@ final class StatusEvaluator {
                 : String.join(", ", kinds.subList(0, last)) + " and " + kinds.get(last);
     }
 
-    // ---- what else there is
+    // ---- Other concerns
 
     private boolean isConnected() {
         return input.coordination().state().equals(Coordination.Connectivity.CONNECTED.name());
@@ -346,7 +351,7 @@ final class StatusEvaluator {
                     input.self().id(),
                     "has a failed engine and leaves the cluster: " + failure.reason(),
                     failure.since(),
-                    "Restart the process, and ask another node for the status of the cluster"));
+                    "Restart the process. Query another node for the status of the cluster"));
         }
     }
 
@@ -356,11 +361,11 @@ final class StatusEvaluator {
             warn(
                     Runbook.COORDINATION_LOST,
                     null,
-                    (isDatabase() ? "The database" : "ZooKeeper") + " is out of reach (" + coordination.state()
-                            + "): master and members are shown as they were before",
+                    (isDatabase() ? "The database" : "ZooKeeper") + " is unreachable (" + coordination.state()
+                            + "). Master and members are shown as last known",
                     coordination.since(),
-                    "See that " + (isDatabase() ? "it" : "a majority of its servers") + " runs and can be reached at "
-                            + coordination.connectString());
+                    "Check that " + (isDatabase() ? "the database" : "a majority of the ZooKeeper servers")
+                            + " is running and reachable at " + coordination.connectString());
         }
         if (coordination.problem() != null) {
             warn(Runbook.COORDINATION_PROBLEM, null, coordination.problem(), null, null);
@@ -369,9 +374,9 @@ final class StatusEvaluator {
             warn(
                     Runbook.COORDINATION_PROBLEM,
                     input.self().id(),
-                    "is no member of the cluster",
+                    "is not a member of the cluster",
                     input.self().since(),
-                    "Its log says why");
+                    "Check the node's log");
         }
     }
 
@@ -388,16 +393,16 @@ final class StatusEvaluator {
         switch (health.status()) {
             case "UP", "RAMPING" -> {}
             case "UNREACHABLE" -> {
-                if (!isMaster(node) && !blocksGroups(node)) { // Of that it is said already.
+                if (!isMaster(node) && !blocksGroups(node)) { // Both cases already have a critical concern.
                     warn(
                             Runbook.NODE_UNREACHABLE,
                             node.id(),
                             text,
                             health.since(),
-                            "See that it runs, and its address");
+                            "Check that the node is running and that its address is correct");
                 }
             }
-            default -> warn(Runbook.NODE_SICK, node.id(), text, health.since(), "See its log, its load and its heap");
+            default -> warn(Runbook.NODE_SICK, node.id(), text, health.since(), "Check the node's log, load and heap");
         }
     }
 
@@ -407,16 +412,16 @@ final class StatusEvaluator {
                 .forEach(task -> warn(
                         Runbook.TASK_OVERDUE,
                         null,
-                        "Task " + task.task() + " is overdue wherever it runs: " + String.join(", ", task.nodes()),
+                        "Task " + task.task() + " is overdue on several nodes: " + String.join(", ", task.nodes()),
                         task.since(),
-                        "See what it waits for"));
+                        "Check the services and locks that the task waits for"));
         if (input.failureDetection().panic()) {
             warn(
                     Runbook.MANY_NODES_SICK,
                     null,
-                    "So many nodes look sick that all of them are used",
+                    "Too many nodes are sick to exclude them, so all nodes receive tasks",
                     null,
-                    "Look for what they share: a database, a network, a release");
+                    "Check for a common cause, such as a database, the network or a release");
         }
         StandbyStatus standby = input.standby();
         if (standby != null && standby.state() == StandbyStatus.StandbyState.FAILED) {
@@ -425,7 +430,7 @@ final class StatusEvaluator {
                     input.self().id(),
                     "could not start the beans of the primary: " + standby.problem(),
                     standby.since(),
-                    "See its log, then promote a node");
+                    "Check the node's log, then promote a node");
         }
     }
 

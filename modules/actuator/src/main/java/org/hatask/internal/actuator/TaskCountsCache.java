@@ -6,9 +6,10 @@ import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many durable tasks there are, without counting a long history for everybody who asks: a count is good for twenty times as long
- * as it took, so that a twentieth of the time goes into it at the most. Who asks meanwhile waits for the one that is under way. Its
- * monitor guards all.
+ * Caches the counts of durable tasks, because counting a long history is expensive. A result is valid for twenty times
+ * the duration of its query, which limits counting to about 5% of the time.
+ *
+ * <p>The monitor of this object guards the state, so concurrent callers wait for the running query.
  */
 final class TaskCountsCache {
 
@@ -26,14 +27,14 @@ final class TaskCountsCache {
     }
 
     synchronized TaskCounts get() {
-        long begin = nanoTime.getAsLong();
-        TaskCounts known = last;
-        if (known != null && begin - lastNanos < TTL_FACTOR * tookNanos) {
-            return known;
+        long start = nanoTime.getAsLong();
+        TaskCounts cached = last;
+        if (cached != null && start - lastNanos < TTL_FACTOR * tookNanos) {
+            return cached;
         }
         TaskCounts fresh = store.get();
         lastNanos = nanoTime.getAsLong();
-        tookNanos = lastNanos - begin;
+        tookNanos = lastNanos - start;
         last = fresh;
         return fresh;
     }

@@ -1,4 +1,4 @@
-/** Shows the cluster to operators. */
+/** The endpoint {@code /actuator/ha}, the health indicator and the evaluation of the cluster status. */
 @NullMarked
 package org.hatask.internal.actuator;
 

@@ -9,12 +9,12 @@ import org.springframework.core.io.Resource;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.resource.ResourceHttpRequestHandler;
 
-/** Answers with the files of the page. */
+/** Serves the console's static files in Spring MVC applications. */
 public final class ConsoleFiles extends ResourceHttpRequestHandler {
 
     public ConsoleFiles() {
         setLocations(List.of(new ClassPathResource(ConsolePage.LOCATION)));
-        // The time of a file within a jar may be the same in two versions.
+        // A file in a jar may have the same timestamp in two versions.
         setUseLastModified(false);
     }
 

@@ -10,13 +10,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.HttpRequestHandler;
 
-/** Answers with the page. */
+/** Serves the console's HTML page in Spring MVC applications. */
 public final class ConsoleHandler implements HttpRequestHandler {
 
     private final ConsolePage page;
     private final Function<HttpServletRequest, @Nullable CsrfHeader> tokens;
 
-    /** @param tokens the token of a request against forged ones; asked only where commands are taken, as it may begin a session */
+    /**
+     * Creates the handler.
+     *
+     * @param tokens returns the CSRF token of a request, or null. Called only if commands are enabled, because the
+     *     call may create a session
+     */
     public ConsoleHandler(ConsolePage page, Function<HttpServletRequest, @Nullable CsrfHeader> tokens) {
         this.page = page;
         this.tokens = tokens;

@@ -9,21 +9,23 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.web.util.HtmlUtils;
 
 /**
- * The page, without anything of a web stack: {@link #PATH} is to be answered with {@link #html}, what lies under {@link #FILES}
- * with the files at {@link #LOCATION}, and both with {@link #HEADERS}. All addresses in it are relative, so it works wherever
- * {@link #PATH} lies beside the actuator: behind a context path, a proxy that adds one, or a port of its own.
+ * Renders the console's HTML, independently of the web stack. Handlers serve {@link #html} at {@link #PATH} and the
+ * files from {@link #LOCATION} at {@link #FILES}, both with {@link #HEADERS}.
+ *
+ * <p>All URLs in the page are relative, so the console also works behind a context path or a proxy, and on a
+ * management port.
  */
 public final class ConsolePage {
 
     public static final String PATH = "/ha";
 
-    /** Pattern of the paths of its files. Of a plain {@code console.*} WebFlux does not see that it is a pattern. */
+    /** The path pattern of the static files. WebFlux would not recognize a plain {@code console.*} as a pattern. */
     public static final String FILES = PATH + "/{file:console[.].*}";
 
-    /** Where its files lie on the class path. */
+    /** The class path location of the static files. */
     public static final String LOCATION = "org/hatask/internal/console/assets/";
 
-    /** Nothing is loaded from, sent to or framed by anybody else, and no script or style stands in the page itself. */
+    /** Response headers that forbid framing, inline scripts and styles, and requests to other origins. */
     public static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
@@ -40,9 +42,11 @@ public final class ConsolePage {
     private final boolean commands;
 
     /**
-     * @param endpoint path of the endpoint under the one that {@link #PATH} is under, such as {@code /actuator/ha}; null when it
-     *     cannot be reached, of which the page then tells
-     * @param commands whether the endpoint takes commands
+     * Creates the page.
+     *
+     * @param endpoint the endpoint's path from the same root as {@link #PATH}, such as {@code /actuator/ha}. If null,
+     *     the page reports that the endpoint is not exposed
+     * @param commands whether the endpoint accepts commands
      */
     public ConsolePage(@Nullable String endpoint, boolean commands) {
         this.endpoint = endpoint == null ? "" : endpoint.substring(1);
@@ -59,7 +63,11 @@ public final class ConsolePage {
         return commands;
     }
 
-    /** @param token what a command has to carry so that it is not taken for a forged one, or null where nothing is asked for */
+    /**
+     * Returns the HTML.
+     *
+     * @param token the CSRF token that commands must carry, or null if none is required
+     */
     public String html(@Nullable CsrfHeader token) {
         return template.replace("{endpoint}", HtmlUtils.htmlEscape(endpoint))
                 .replace("{commands}", Boolean.toString(commands))
@@ -67,9 +75,6 @@ public final class ConsolePage {
                 .replace("{token}", token == null ? "" : HtmlUtils.htmlEscape(token.value()));
     }
 
-    /**
-     * @param header name of the header
-     * @param value its value
-     */
+    /** The name and value of the header that carries a CSRF token. */
     public record CsrfHeader(String header, String value) {}
 }

@@ -10,12 +10,12 @@ import org.springframework.http.MediaType;
 import org.springframework.web.reactive.resource.ResourceWebHandler;
 import org.springframework.web.server.ServerWebExchange;
 
-/** What {@link ConsoleFiles} is, for reactive applications. */
+/** Serves the console's static files in WebFlux applications. */
 public final class ReactiveConsoleFiles extends ResourceWebHandler {
 
     public ReactiveConsoleFiles() {
         setLocations(List.of(new ClassPathResource(ConsolePage.LOCATION)));
-        // The time of a file within a jar may be the same in two versions.
+        // A file in a jar may have the same timestamp in two versions.
         setUseLastModified(false);
     }
 

@@ -11,7 +11,7 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
 
-/** What {@link ConsoleHandler} is, for reactive applications. */
+/** Serves the console's HTML page in WebFlux applications. */
 public final class ReactiveConsoleHandler implements WebHandler {
 
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
@@ -19,7 +19,12 @@ public final class ReactiveConsoleHandler implements WebHandler {
     private final ConsolePage page;
     private final Function<ServerWebExchange, Mono<CsrfHeader>> tokens;
 
-    /** @param tokens the token of a request against forged ones, or empty; asked only where commands are taken, as it may begin a session */
+    /**
+     * Creates the handler.
+     *
+     * @param tokens returns the CSRF token of a request, or empty. Called only if commands are enabled, because the
+     *     call may create a session
+     */
     public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> tokens) {
         this.page = page;
         this.tokens = tokens;

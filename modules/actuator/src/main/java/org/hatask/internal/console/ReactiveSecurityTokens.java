@@ -6,7 +6,7 @@ import org.springframework.security.web.server.csrf.CsrfToken;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Mono;
 
-/** What {@link SecurityTokens} is, for reactive applications. */
+/** Reads Spring Security's CSRF token from a WebFlux exchange. The token is absent if CSRF protection is disabled. */
 public final class ReactiveSecurityTokens implements Function<ServerWebExchange, Mono<CsrfHeader>> {
 
     @Override

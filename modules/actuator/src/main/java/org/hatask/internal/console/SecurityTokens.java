@@ -6,7 +6,7 @@ import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.csrf.CsrfToken;
 
-/** The tokens of Spring Security, which leaves them at the request unless its protection is turned off. */
+/** Reads Spring Security's CSRF token from a servlet request. The token is absent if CSRF protection is disabled. */
 public final class SecurityTokens implements Function<HttpServletRequest, @Nullable CsrfHeader> {
 
     @Override

@@ -1,4 +1,4 @@
-/** The page for operators: static files that ask {@code /actuator/ha}, and the little that a server has to tell them. */
+/** The web console for operators: static files that poll {@code /actuator/ha}, and the handlers that serve them. */
 @NullMarked
 package org.hatask.internal.console;
 

@@ -26,7 +26,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.jspecify.annotations.Nullable;
 
-/** Who leads, since when and how surely, and who takes part, as this node sees it. */
+/** Meters for the master, the lease, the members and the coordination, in the view of this node. Thread-safe. */
 public final class ClusterMeters implements MeterBinder, ClusterListener {
 
     private final ClusterState cluster;
@@ -36,9 +36,9 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
     private final LongAdder masterChanges = new LongAdder();
     private final List<Timer> absences = new CopyOnWriteArrayList<>();
 
-    /** What this node is, for itself. */
+    /** The state of this node, including the time outside the cluster. */
     private enum LocalNodeState {
-        /** No member yet, or no more. */
+        /** The node is not a member, either not yet or no longer. */
         JOINING,
         UP,
         DRAINING,
@@ -86,7 +86,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         StateGauges.register(
                 registry,
                 "ha.coordination.state",
-                "1 for the state of the connection to the coordination service",
+                "1 for the current state of the connection to the coordination store",
                 Tags.empty(),
                 "state",
                 Coordination.Connectivity.values(),
@@ -97,7 +97,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         StateGauges.register(
                 registry,
                 "ha.node.role",
-                "1 for the role of this node: master while its lease certainly holds",
+                "1 for the current role of this node; master only while its lease is valid",
                 Tags.empty(),
                 "role",
                 new Role[] {Role.MASTER, Role.WORKER},
@@ -105,7 +105,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         StateGauges.register(
                 registry,
                 "ha.node.state",
-                "1 for the state of this node",
+                "1 for the current state of this node",
                 Tags.empty(),
                 "state",
                 LocalNodeState.values(),
@@ -126,28 +126,32 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         registerTimeGauge(
                 registry,
                 "ha.cluster.master.absent",
-                "For how long no master has been known; 0 while there is one",
+                "Duration of the current period without a master; 0 while there is a master",
                 () -> absentFor(cluster.view()));
         registerTimeGauge(
                 registry,
                 "ha.cluster.master.gap",
-                "The last change of master: from the last sign of life of the former one to the new one",
+                "Time between the former master's last heartbeat and the promotion, in the last change of" + " master",
                 this::lastGap);
         absences.add(Timer.builder("ha.cluster.master.absences")
-                .description("Times without a known master that are over")
+                .description("Completed periods without a master")
                 .register(registry));
         registerTimeGauge(
                 registry,
                 "ha.lease.left",
-                "How long this node certainly stays master if nothing renews its lease",
+                "Remaining time of this node's master lease",
                 () -> role() == Role.MASTER ? election.mastership().leaseRemaining() : null);
     }
 
-    /** @param value asked at every scrape; null where there is none */
+    /**
+     * Registers a time gauge.
+     *
+     * @param value called at every scrape; null is reported as NaN
+     */
     private static void registerTimeGauge(
             MeterRegistry registry, String name, String description, Supplier<@Nullable Duration> value) {
-        TimeGauge.builder(name, value, TimeUnit.SECONDS, asked -> {
-                    Duration duration = asked.get();
+        TimeGauge.builder(name, value, TimeUnit.SECONDS, supplier -> {
+                    Duration duration = supplier.get();
                     return duration == null ? Double.NaN : duration.toNanos() / 1e9;
                 })
                 .description(description)

@@ -22,8 +22,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
 
 /**
- * How many durable tasks there are in the cluster, and how long they wait. Binds its meters when the task manager, on which it
- * depends, has started, and only if there are durable tasks: whether there are is known no earlier.
+ * Meters for the number and waiting time of the cluster's durable tasks. The meters are registered only if the
+ * application has durable tasks, which is known once the task manager has started.
  */
 public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
@@ -34,13 +34,20 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     private volatile @Nullable Counter reassigned;
     private volatile boolean running;
 
-    /** @param keep how long figures of the store are good */
-    public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration keep) {
+    /**
+     * Creates the meters.
+     *
+     * @param refreshInterval how long the counts from the store are reused
+     */
+    public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration refreshInterval) {
         this.manager = manager;
         this.registry = registry;
         this.refreshExecutor = DaemonThreads.newSerialExecutor("ha-metrics-");
         this.refresher = new TaskCountsRefresher(
-                () -> manager.operatorReads().run("metrics", manager::counts), keep, refreshExecutor, System::nanoTime);
+                () -> manager.operatorReads().run("metrics", manager::counts),
+                refreshInterval,
+                refreshExecutor,
+                System::nanoTime);
     }
 
     @Override
@@ -75,30 +82,30 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
                             return due == null ? 0 : due.toMillis() / 1e3;
                         }),
                         TimeUnit.SECONDS)
-                .description("For how long the durable task has been due that waits longest; 0 when none waits")
+                .description("Waiting time of the oldest due durable task; 0 if no task is due")
                 .register(meters);
         Gauge.builder("ha.durable.unreadable", () -> gaugeValue(TaskCounts::unreadable))
-                .description("Records in the store that cannot be read and were set aside")
+                .description("Records in the task store that cannot be read and were quarantined")
                 .register(meters);
         TimeGauge.builder("ha.durable.age", () -> refresher.age().toNanos() / 1e9, TimeUnit.SECONDS)
-                .description("How old the figures of the store are")
+                .description("Age of the cached counts of the task store")
                 .register(meters);
         FunctionCounter.builder("ha.durable.superseded", manager, TaskManager::supersededOutcomes)
-                .description("Results of this node that were dropped, as the task was in other hands or over")
+                .description("Results that this node dropped because the task was reassigned or already finished")
                 .register(meters);
         reassigned = Counter.builder("ha.durable.reassigned")
-                .description("Durable tasks that this node found in the hands of a lost node and took from it")
+                .description("Durable tasks that this node recovered from lost nodes")
                 .register(meters);
     }
 
-    private double gaugeValue(Function<TaskCounts, ? extends Number> figure) {
+    private double gaugeValue(Function<TaskCounts, ? extends Number> value) {
         return refresher
                 .counts()
-                .map(counts -> figure.apply(counts).doubleValue())
+                .map(counts -> value.apply(counts).doubleValue())
                 .orElse(Double.NaN);
     }
 
-    /** A durable task was taken from a node. */
+    /** Counts a durable task that was recovered from a lost node. */
     @EventListener
     public void reassigned(TaskReassignedEvent event) {
         Counter counter = reassigned;

@@ -10,7 +10,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.failure.StuckTaskWatchdog;
 
-/** What this node has in hand, what hangs on it, and what it can still afford. */
+/** Meters for this node's running, queued and stuck attempts, and for its retry budget. */
 public final class ExecutorMeters implements MeterBinder {
 
     private final TaskExecutor executor;
@@ -27,25 +27,33 @@ public final class ExecutorMeters implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "ha.executor.in.flight", "Attempts that run here or wait for a thread", executor::inFlight);
+        gauge(
+                registry,
+                "ha.executor.in.flight",
+                "Attempts that are running or queued on this node",
+                executor::inFlight);
         gauge(registry, "ha.executor.queued", "Attempts that wait for a thread", executor::queued);
         gauge(
                 registry,
                 "ha.executor.threads",
-                "Attempts of other nodes, of one task, that may run at once",
+                "Maximum number of concurrent attempts from other nodes, per task",
                 executor::threads);
-        gauge(registry, "ha.executor.queue.capacity", "Attempts of other nodes that may wait", executor::queueCapacity);
+        gauge(
+                registry,
+                "ha.executor.queue.capacity",
+                "Maximum number of queued attempts from other nodes",
+                executor::queueCapacity);
         gauge(
                 registry,
                 "ha.tasks.overdue",
-                "Attempts that still run here 5s after their timeout",
+                "Attempts that are still running on this node 5s after their timeout",
                 () -> watchdog.state().overdue().size());
         gauge(
                 registry,
                 "ha.tasks.stuck",
-                "Overdue attempts that go on here although they were interrupted",
+                "Overdue attempts that keep running on this node after an interrupt",
                 () -> watchdog.state().stuck());
-        gauge(registry, "ha.tasks.sick", "Tasks that were overdue on several nodes lately", () -> health.sickTasks()
+        gauge(registry, "ha.tasks.sick", "Tasks that were recently overdue on several nodes", () -> health.sickTasks()
                 .size());
         gauge(
                 registry,
@@ -55,15 +63,15 @@ public final class ExecutorMeters implements MeterBinder {
         gauge(
                 registry,
                 "ha.breaker.panic",
-                "1 while so many nodes look sick that all are used",
+                "1 while so many nodes are sick that none is excluded",
                 () -> StateGauges.of(health.isPanic()));
         gauge(
                 registry,
                 "ha.retry.budget.available",
-                "Attempts beyond the first for which the retry budget would pay now",
+                "Retries that the retry budget currently allows",
                 budget::available);
         FunctionCounter.builder("ha.retry.budget.denied", budget, RetryBudget::denied)
-                .description("Attempts that were not made for want of retry budget")
+                .description("Retries that were denied because the retry budget was exhausted")
                 .register(registry);
     }
 

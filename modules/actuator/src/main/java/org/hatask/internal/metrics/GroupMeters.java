@@ -17,7 +17,10 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 
-/** What this node leads of each group, and how often masters change there. Its monitor guards which groups there are. */
+/**
+ * Meters for this node's partitions and the changes of master in each group. The monitor of this object guards the
+ * groups and registries.
+ */
 public final class GroupMeters implements MeterBinder, ClusterListener {
 
     private final Supplier<ClusterView> view;
@@ -26,8 +29,10 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
     private final Map<String, LongAdder> changes = new TreeMap<>();
 
     /**
-     * @param view the cluster as it is now
-     * @param mastership this node's own
+     * Creates the meters.
+     *
+     * @param view supplies the current cluster view
+     * @param mastership the masterships of this node
      */
     public GroupMeters(Supplier<ClusterView> view, Mastership mastership) {
         this.view = view;
@@ -44,9 +49,9 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
     public synchronized void viewChanged(ClusterView before, ClusterView after) {
         after.assignment().groups().forEach((group, states) -> {
             LongAdder counted = changes.computeIfAbsent(group, added -> {
-                LongAdder none = new LongAdder();
-                registries.forEach(registry -> bind(added, none, registry));
-                return none;
+                LongAdder counter = new LongAdder();
+                registries.forEach(registry -> bind(added, counter, registry));
+                return counter;
             });
             counted.add(IntStream.range(0, states.size())
                     .filter(number ->
@@ -55,18 +60,18 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
         });
     }
 
-    /** As for the cluster's master: the first one is none. */
+    /** Returns whether the master has changed. As for the cluster's master, the first election does not count. */
     private static boolean isChange(PartitionState before, PartitionState after) {
         return before.epoch() != 0 && after.master() != null && !after.master().equals(before.master());
     }
 
     private void bind(String group, LongAdder counted, MeterRegistry registry) {
         Gauge.builder("ha.group.partitions", () -> countOwnedPartitions(group))
-                .description("Partitions of a group that this node leads while its lease certainly holds")
+                .description("Partitions of a group that this node owns with a valid lease")
                 .tag("group", group)
                 .register(registry);
         FunctionCounter.builder("ha.group.master.changes", counted, LongAdder::sum)
-                .description("Changes of master in a group that this node has seen, each partition by itself")
+                .description("Changes of master in a group that this node has seen, counted per partition")
                 .tag("group", group)
                 .register(registry);
     }

@@ -24,8 +24,9 @@ import org.hatask.internal.link.NodeReport;
 import org.hatask.internal.link.ReportListener;
 
 /**
- * What this node thinks of each member and how well it reaches it. The meters of a node come with it and go with it: a process
- * that takes its place at once goes on with them. Its monitor guards which there are.
+ * Meters for the health of each member and the link to that member. The meters are added and removed with the member.
+ * A new incarnation that immediately replaces the old one keeps the meters. The monitor of this object guards the
+ * meters.
  */
 public final class PeerMeters implements MeterBinder, ClusterListener, ReportListener {
 
@@ -39,9 +40,11 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     private record NodeMeters(Map<MeterRegistry, List<Meter>> meters, List<Timer> roundTrips) {}
 
     /**
-     * @param view the cluster as it is now
-     * @param fitness what is thought of nodes
-     * @param links the links of the moment
+     * Creates the meters.
+     *
+     * @param view supplies the current cluster view
+     * @param fitness provides the health of nodes
+     * @param links supplies the current links
      */
     public PeerMeters(Supplier<ClusterView> view, NodeHealthGate fitness, Supplier<List<LinkInfo>> links) {
         this.view = view;
@@ -61,7 +64,7 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
         syncWithMembers();
     }
 
-    /** By the picture of this moment, as the one that a listener is told of may be older. */
+    /** Adds and removes meters according to the current view, because the view in a notification may be outdated. */
     private void syncWithMembers() {
         Set<String> ids = view.get().members().stream().map(Node::id).collect(Collectors.toSet());
         peers.entrySet().removeIf(entry -> {
@@ -85,19 +88,18 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
         List<Meter> meters = new ArrayList<>(StateGauges.register(
                 registry,
                 "ha.breaker.state",
-                "1 for what this node thinks of a node",
+                "1 for the current health status of a peer, according to this node",
                 peerTag,
                 "state",
                 Status.values(),
                 status -> StateGauges.of(status(id) == status)));
         if (!id.equals(view.get().self().id())) {
             meters.add(Gauge.builder("ha.link.pending", () -> pending(id))
-                    .description("Calls of this node that wait for an answer of a node")
+                    .description("Calls of this node that are waiting for a response from a peer")
                     .tags(peerTag)
                     .register(registry));
             Timer roundTrip = Timer.builder("ha.link.round.trip")
-                    .description(
-                            "From a heartbeat to a node to the one that brings its time back, without the wait there")
+                    .description("Round-trip time of heartbeats to a peer, excluding the delay on the peer")
                     .tags(peerTag)
                     .register(registry);
             meters.add(roundTrip);

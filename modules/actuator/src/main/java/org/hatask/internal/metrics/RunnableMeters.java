@@ -6,15 +6,17 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Which tasks can run now. */
+/** Gauges that show which categories of tasks can run. */
 public final class RunnableMeters<E extends Enum<E>> implements MeterBinder {
 
     private final E[] kinds;
     private final Function<E, @Nullable Boolean> canRun;
 
     /**
-     * @param kinds of tasks
-     * @param canRun asked at every scrape; null for a kind that the application does not have
+     * Creates the gauges.
+     *
+     * @param kinds the categories of tasks
+     * @param canRun called at every scrape; returns null for a category that the application does not have
      */
     public RunnableMeters(E[] kinds, Function<E, @Nullable Boolean> canRun) {
         this.kinds = kinds.clone();

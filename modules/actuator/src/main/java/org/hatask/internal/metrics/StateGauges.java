@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** A gauge for each constant of an enum, told apart by a tag. */
+/** Registers one gauge per enum constant, distinguished by a tag. */
 final class StateGauges {
 
     private StateGauges() {}
 
     /**
-     * Registers them.
+     * Registers the gauges.
      *
      * @param key the tag that holds the constant's name
-     * @param value asked at every scrape
+     * @param value called at every scrape
      */
     static <E extends Enum<E>> List<Meter> register(
             MeterRegistry registry,
@@ -38,12 +38,12 @@ final class StateGauges {
         return gauges;
     }
 
-    /** 1 for true. */
-    static double of(boolean is) {
-        return is ? 1 : 0;
+    /** Returns 1 for true and 0 for false. */
+    static double of(boolean condition) {
+        return condition ? 1 : 0;
     }
 
-    /** A constant as the value of a tag. */
+    /** Returns the tag value for a constant. */
     static String tag(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }

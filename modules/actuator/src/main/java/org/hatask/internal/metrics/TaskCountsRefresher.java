@@ -13,16 +13,18 @@ import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last figures of the store of durable tasks. It is asked when somebody wants them and they are older than a while: then
- * once, whatever number of gauges wants them, and on a thread of its own. Who wants them waits for the store, but not for long,
- * and not at all while it has not answered the last time, or has failed. Its monitor guards all.
+ * Provides the task counts for gauges without letting a slow store block a scrape. Stale counts are refreshed on
+ * demand, by one query on a separate thread. The caller that triggers the query waits briefly, unless the previous
+ * query failed. Other callers do not wait.
+ *
+ * <p>The monitor of this object guards the state.
  */
 final class TaskCountsRefresher {
 
-    /** How long a scrape waits for the store, all its gauges together. */
+    /** The maximum time that a scrape waits for the store, for all gauges together. */
     static final Duration MAX_WAIT = Duration.ofMillis(250);
 
-    /** Figures that are older than so many times the usual are not shown. */
+    /** Counts expire after this many refresh intervals. */
     static final int EXPIRY_FACTOR = 6;
 
     private final Supplier<TaskCounts> store;
@@ -39,19 +41,22 @@ final class TaskCountsRefresher {
     private boolean lastRefreshSucceeded = true;
 
     /**
-     * @param store asked for the figures; may block and fail
-     * @param keep how long figures are good
-     * @param asking where the store is asked
+     * Creates the refresher.
+     *
+     * @param store queries the counts; may block and fail
+     * @param refreshInterval how long counts are reused
+     * @param executor runs the queries
      */
-    TaskCountsRefresher(Supplier<TaskCounts> store, Duration keep, Executor asking, LongSupplier nanoTime) {
+    TaskCountsRefresher(
+            Supplier<TaskCounts> store, Duration refreshInterval, Executor executor, LongSupplier nanoTime) {
         this.store = store;
-        this.refreshInterval = keep;
-        this.executor = asking;
+        this.refreshInterval = refreshInterval;
+        this.executor = executor;
         this.nanoTime = nanoTime;
         this.createdNanos = nanoTime.getAsLong();
     }
 
-    /** The figures; empty when there are none, or only very old ones. */
+    /** Returns the counts, or empty if there are none or they have expired. */
     Optional<TaskCounts> counts() {
         refreshIfStale();
         synchronized (this) {
@@ -60,7 +65,7 @@ final class TaskCountsRefresher {
         }
     }
 
-    /** How old the figures are; since the start when there have been none. */
+    /** Returns the age of the counts, or the age of this object if no query has succeeded yet. */
     Duration age() {
         refreshIfStale();
         synchronized (this) {
@@ -69,7 +74,7 @@ final class TaskCountsRefresher {
     }
 
     private void refreshIfStale() {
-        CompletableFuture<Void> answer = new CompletableFuture<>();
+        CompletableFuture<Void> finished = new CompletableFuture<>();
         boolean wait;
         synchronized (this) {
             long now = nanoTime.getAsLong();
@@ -84,27 +89,27 @@ final class TaskCountsRefresher {
         try {
             executor.execute(() -> {
                 refresh();
-                answer.complete(null);
+                finished.complete(null);
             });
         } catch (RuntimeException e) {
-            // This node is closing.
+            // The executor rejects the query because the node is shutting down.
             finishRefresh(null);
             return;
         }
         if (wait) {
-            await(answer);
+            await(finished);
         }
     }
 
-    private void await(CompletableFuture<Void> answer) {
+    private void await(CompletableFuture<Void> finished) {
         try {
-            answer.get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+            finished.get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            // Nobody waits for it any more; who asks when it has come gets it.
+            // The query continues, and a later scrape gets the result.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("It only ever completes", e);
+            throw new IllegalStateException("The refresh never completes exceptionally", e);
         }
     }
 
@@ -113,7 +118,7 @@ final class TaskCountsRefresher {
         try {
             fresh = store.get();
         } catch (RuntimeException e) {
-            // Whoever works with the store tells of its troubles.
+            // The task manager already logs store failures.
         } finally {
             finishRefresh(fresh);
         }

@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The meters of one task, each made when it is needed for the first time and found by an index afterwards. Thread-safe: two
- * threads that make the same one get the same one from the registry.
+ * The meters of one task. Each meter is created on first use and then found by index. Thread-safe, because the
+ * registry returns the same meter to threads that create the meter concurrently.
  */
 final class TaskMeters {
 
     private static final Logger log = LoggerFactory.getLogger(TaskMeters.class);
 
-    /** Limits of the histograms' buckets: from a local call to what an operator would call long. */
+    /** The upper bounds of the histogram buckets, from a local call to a long-running task. */
     private static final Duration[] BUCKETS = {
         Duration.ofMillis(1),
         Duration.ofMillis(5),
@@ -52,10 +52,10 @@ final class TaskMeters {
     private final LazyMeters<Timer> attempts = new LazyMeters<>(2 * KINDS.length, this::newAttempts);
     private final LazyMeters<Timer> executions = new LazyMeters<>(ORIGINS.length * KINDS.length, this::newExecutions);
     private final LazyMeters<Counter> retries = new LazyMeters<>(RETRY_REASONS.length, this::newRetries);
-    private final LazyMeters<Counter> notTaken = new LazyMeters<>(REFUSALS.length + 1, this::newRefusals);
+    private final LazyMeters<Counter> refusals = new LazyMeters<>(REFUSALS.length + 1, this::newRefusals);
     private final LazyMeters<Counter> repeated = new LazyMeters<>(1, this::newRepeated);
 
-    /** Why a call was executed again: what became of the attempt before. */
+    /** The outcome of the attempt that caused a retry. */
     enum RetryReason {
         FAILED,
         TIMED_OUT,
@@ -71,8 +71,8 @@ final class TaskMeters {
         record(calls.get(ending.ordinal()), nanos);
     }
 
-    void recordAttempt(Outcome.OutcomeKind kind, boolean here, long nanos) {
-        record(attempts.get(2 * kind.ordinal() + (here ? 1 : 0)), nanos);
+    void recordAttempt(Outcome.OutcomeKind kind, boolean local, long nanos) {
+        record(attempts.get(2 * kind.ordinal() + (local ? 1 : 0)), nanos);
     }
 
     void recordExecution(Outcome.OutcomeKind kind, AttemptOrigin origin, long nanos) {
@@ -83,12 +83,16 @@ final class TaskMeters {
         increment(retries.get(reason.ordinal()));
     }
 
-    /** @param refusal null when it could not be sent */
-    void notTaken(@Nullable Refusal refusal) {
-        increment(notTaken.get(refusal == null ? REFUSALS.length : refusal.ordinal()));
+    /**
+     * Counts an attempt that a node did not start.
+     *
+     * @param refusal null if the attempt could not be sent
+     */
+    void recordRefusal(@Nullable Refusal refusal) {
+        increment(refusals.get(refusal == null ? REFUSALS.length : refusal.ordinal()));
     }
 
-    void repeated() {
+    void recordReexecution() {
         increment(repeated.get(0));
     }
 
@@ -107,7 +111,7 @@ final class TaskMeters {
     private Timer newCalls(int ending) {
         return timer(
                 "ha.task.calls",
-                "Calls as their callers see them, with all their attempts and pauses",
+                "Calls as measured by the caller, including all attempts and backoff",
                 Tags.of("outcome", StateGauges.tag(ENDINGS[ending])),
                 BUCKETS);
     }
@@ -115,7 +119,7 @@ final class TaskMeters {
     private Timer newAttempts(int index) {
         return timer(
                 "ha.task.attempts",
-                "Attempts of calls as the calling node sees them",
+                "Attempts as measured by the calling node",
                 Tags.of("outcome", StateGauges.tag(KINDS[index / 2]), "where", index % 2 == 1 ? "local" : "remote"),
                 BUCKETS);
     }
@@ -123,7 +127,7 @@ final class TaskMeters {
     private Timer newExecutions(int index) {
         return timer(
                 "ha.task.executions",
-                "Attempts that this node executes, from the beginning of the method to its end",
+                "Executions of the task method on this node",
                 Tags.of(
                         "outcome",
                         StateGauges.tag(KINDS[index / ORIGINS.length]),
@@ -143,21 +147,21 @@ final class TaskMeters {
     private Counter newRetries(int reason) {
         return counter(
                 "ha.task.retries",
-                "Attempts beyond the first of a call, by what became of the one before",
+                "Retries of calls, by the outcome of the previous attempt",
                 Tags.of("reason", StateGauges.tag(RETRY_REASONS[reason])));
     }
 
     private Counter newRefusals(int index) {
         return counter(
                 "ha.task.refusals",
-                "Attempts that a node did not begin, so that they went to another one or waited",
+                "Attempts that a node refused or that could not be sent",
                 Tags.of("reason", index == REFUSALS.length ? "not_sent" : StateGauges.tag(REFUSALS[index])));
     }
 
     private Counter newRepeated(int index) {
         return counter(
                 "ha.task.reexecutions",
-                "Executions that this node began of what had been begun before, durable tasks included",
+                "Executions on this node that repeat an earlier attempt, including durable tasks",
                 Tags.empty());
     }
 
@@ -168,23 +172,23 @@ final class TaskMeters {
                 .register(registry.get());
     }
 
-    /** Meters by index, made one by one. */
+    /** An array of meters that are created on first use. */
     private static final class LazyMeters<M> {
 
         private final AtomicReferenceArray<@Nullable M> meters;
         private final IntFunction<M> factory;
         private volatile boolean warned;
 
-        LazyMeters(int size, IntFunction<M> maker) {
+        LazyMeters(int size, IntFunction<M> factory) {
             this.meters = new AtomicReferenceArray<>(size);
-            this.factory = maker;
+            this.factory = factory;
         }
 
-        /** Null when it cannot be made: what is measured must not suffer from it. */
+        /** Returns the meter, or null if the registry rejects the meter. A metrics failure must not fail a task. */
         @Nullable
         M get(int index) {
-            M known = meters.get(index);
-            return known != null ? known : create(index);
+            M existing = meters.get(index);
+            return existing != null ? existing : create(index);
         }
 
         private @Nullable M create(int index) {
@@ -195,7 +199,10 @@ final class TaskMeters {
             } catch (RuntimeException e) {
                 if (!warned) {
                     warned = true;
-                    log.warn("A meter of a task cannot be made and counts nothing, which is tried again", e);
+                    log.warn(
+                            "Could not register a task meter, so its measurements are dropped. Registration is "
+                                    + "retried at the next measurement",
+                            e);
                 }
                 return null;
             }

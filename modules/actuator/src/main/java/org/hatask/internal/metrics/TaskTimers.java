@@ -11,15 +11,20 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Times calls, attempts and executions. The meters of a task are kept with it, so that a call looks none up by its tags. */
+/**
+ * Measures calls, attempts and executions. Meters are cached per task, so that a call needs no lookup by tags.
+ * Thread-safe.
+ */
 public final class TaskTimers implements TaskObserver {
 
     private final Supplier<MeterRegistry> registry;
     private final Map<String, TaskMeters> metersByTask = new ConcurrentHashMap<>();
 
     /**
-     * @param registry asked when a meter is needed for the first time, and not before: a registry may be customised by beans that
-     *     need the engine, of which this is a part
+     * Creates the observer.
+     *
+     * @param registry called only when the first meter is needed, because a registry customizer may depend on the
+     *     engine, which depends on this observer
      */
     public TaskTimers(Supplier<MeterRegistry> registry) {
         this.registry = registry;
@@ -34,7 +39,7 @@ public final class TaskTimers implements TaskObserver {
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         TaskMeters meters = meters(attempt.task());
         if (attempt.number() > 1) {
-            meters.repeated();
+            meters.recordReexecution();
         }
         return (outcome, tookNanos) -> meters.recordExecution(outcome.kind(), origin, tookNanos);
     }
@@ -47,7 +52,7 @@ public final class TaskTimers implements TaskObserver {
                         task.name(), name -> new TaskMeters(registry, name, StateGauges.tag(task.role())));
     }
 
-    /** Its methods are called one after the other. */
+    /** Measures one call. The dispatcher never invokes the methods of one instance concurrently. */
     private static final class TimedCall implements CallObserver {
 
         private final TaskMeters meters;
@@ -69,9 +74,9 @@ public final class TaskTimers implements TaskObserver {
             return (outcome, tookNanos) -> {
                 meters.recordAttempt(outcome.kind(), here, tookNanos);
                 if (outcome instanceof Outcome.Refused refused) {
-                    meters.notTaken(refused.refusal());
+                    meters.recordRefusal(refused.refusal());
                 } else if (outcome instanceof Outcome.NotSent) {
-                    meters.notTaken(null);
+                    meters.recordRefusal(null);
                 } else if (outcome instanceof Outcome.Unknown unknown) {
                     retryReason =
                             unknown.timedOut() ? TaskMeters.RetryReason.TIMED_OUT : TaskMeters.RetryReason.UNKNOWN;

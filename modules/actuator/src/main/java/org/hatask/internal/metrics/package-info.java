@@ -1,4 +1,4 @@
-/** What can be measured, as meters of Micrometer. Used only where that is on the class path. */
+/** The Micrometer meters of HA Task. This package is used only if Micrometer is on the class path. */
 @NullMarked
 package org.hatask.internal.metrics;
 

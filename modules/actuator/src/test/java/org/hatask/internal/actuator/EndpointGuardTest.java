@@ -19,7 +19,7 @@ class EndpointGuardTest {
         return new EndpointRequest(false, false, receivedAt, host, Stream.of(headers));
     }
 
-    private static EndpointRequest order(boolean loggedIn, String host) {
+    private static EndpointRequest command(boolean loggedIn, String host) {
         return new EndpointRequest(true, loggedIn, "10.0.0.1", host, Stream.empty());
     }
 
@@ -48,16 +48,16 @@ class EndpointGuardTest {
 
     @Test
     void aPageUnderANameOfItsOwnGivesNoOrdersWhereNobodyLogsIn() {
-        assertThat(production.decide(order(false, "evil.example:8080"))).isEqualTo(AccessDecision.FORBIDDEN);
-        assertThat(production.decide(order(false, null))).isEqualTo(AccessDecision.FORBIDDEN);
+        assertThat(production.decide(command(false, "evil.example:8080"))).isEqualTo(AccessDecision.FORBIDDEN);
+        assertThat(production.decide(command(false, null))).isEqualTo(AccessDecision.FORBIDDEN);
         for (String host : new String[] {"10.0.0.1:8080", "localhost:8080", "node1.ACME.example"}) {
-            assertThat(production.decide(order(false, host))).as(host).isEqualTo(AccessDecision.ALLOW);
+            assertThat(production.decide(command(false, host))).as(host).isEqualTo(AccessDecision.ALLOW);
         }
     }
 
     @Test
     void whoIsLoggedInOrOnlyReadsMayComeByAnyName() {
-        assertThat(production.decide(order(true, "public.example"))).isEqualTo(AccessDecision.ALLOW);
+        assertThat(production.decide(command(true, "public.example"))).isEqualTo(AccessDecision.ALLOW);
         assertThat(production.decide(reading("10.0.0.1", "public.example", "X-Forwarded-For")))
                 .isEqualTo(AccessDecision.ALLOW);
     }

@@ -17,7 +17,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @ExtendWith(OutputCaptureExtension.class)
 class OutageLogTest {
 
-    private static final ClusterStatus WELL =
+    private static final ClusterStatus HEALTHY =
             new ClusterStatus(StatusLevel.OK, null, "All tasks can run", Map.of(TaskCategory.MASTER, true), List.of());
     private static final ClusterStatus OUTAGE = new ClusterStatus(
             StatusLevel.OUTAGE,
@@ -30,7 +30,7 @@ class OutageLogTest {
     private ClusterStatus status = OUTAGE;
     private final OutageLog log = new OutageLog(() -> status);
 
-    private void look(int times) {
+    private void check(int times) {
         for (int i = 0; i < times; i++) {
             log.check();
         }
@@ -38,9 +38,9 @@ class OutageLogTest {
 
     @Test
     void anOutageIsToldOnceAndItsEndToo(CapturedOutput output) {
-        look(4);
-        status = WELL;
-        look(2);
+        check(4);
+        status = HEALTHY;
+        check(2);
 
         assertThat(output.toString().lines().filter(line -> line.contains(" tasks ")))
                 .satisfiesExactly(
@@ -52,9 +52,9 @@ class OutageLogTest {
 
     @Test
     void anElectionIsNoOutage(CapturedOutput output) {
-        look(2);
-        status = WELL;
-        look(1);
+        check(2);
+        status = HEALTHY;
+        check(1);
 
         assertThat(output.toString()).doesNotContain(" tasks ");
     }
@@ -67,9 +67,9 @@ class OutageLogTest {
                 "No task can run",
                 Map.of(TaskCategory.MASTER, false, TaskCategory.WORKER, false),
                 List.of());
-        look(3);
+        check(3);
         status = OUTAGE;
-        look(1);
+        check(1);
 
         assertThat(output).contains("WORKER tasks can run again").doesNotContain("MASTER tasks");
     }

@@ -57,7 +57,7 @@ class RecentEventsTest {
         cluster.setMembers(List.of(nodes), OperatorCommands.NONE);
     }
 
-    private List<String> told() {
+    private List<String> recorded() {
         return events.events().stream()
                 .map(event -> event.kind() + " " + event.node() + " " + event.text())
                 .toList();
@@ -75,14 +75,14 @@ class RecentEventsTest {
         members(n1);
         cluster.setMaster(null);
 
-        assertThat(told())
+        assertThat(recorded())
                 .containsExactly(
                         "JOINED n1 joined (http://n1)",
                         "JOINED n2 joined (http://n2)",
-                        "MASTER n1 leads in epoch 1: first master",
+                        "MASTER n1 became master in epoch 1: first master",
                         "STATE n2 is about to stop",
-                        "LEFT n2 left in order",
-                        "NO_MASTER n1 leads no more, epoch 1 is over; there is no master");
+                        "LEFT n2 shut down gracefully",
+                        "NO_MASTER n1 is no longer master, epoch 1 has ended; there is no master");
     }
 
     @Test
@@ -97,8 +97,8 @@ class RecentEventsTest {
                 Collections.nCopies(3, new PartitionState(second, 3, null, null)),
                 List.of(new PartitionState(second, 3, null, null)));
 
-        assertThat(told()).last().isEqualTo("MASTER n2 took over accounts (2), imports");
-        assertThat(told()).filteredOn(event -> event.startsWith("MASTER")).hasSize(1);
+        assertThat(recorded()).last().isEqualTo("MASTER n2 took over accounts (2), imports");
+        assertThat(recorded()).filteredOn(event -> event.startsWith("MASTER")).hasSize(1);
     }
 
     private void assign(long epoch, List<PartitionState> accounts, List<PartitionState> imports) {

@@ -46,7 +46,7 @@ class StatisticsPollerTest {
         assertThat(questions).isEqualTo(2 * 60);
     }
 
-    /** To wait for each of them, or in each look, would take a minute. */
+    /** Waiting for each node, or in each poll, would take a minute. */
     @Test
     void nodesThatHangAreWaitedForOnceAndShowNoOldFigures() {
         poller.poll(SIXTY);

@@ -27,7 +27,7 @@ class StatusEvaluatorTest {
     private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
     private static final URI ADDRESS = URI.create("http://n1");
     private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", Role.MASTER, "UP", ADDRESS, NOON, 0);
-    private static final HaReport.HealthInfo WELL = new HaReport.HealthInfo("UP", null, NOON);
+    private static final HaReport.HealthInfo HEALTHY = new HaReport.HealthInfo("UP", null, NOON);
     private static final HaReport.HealthInfo LOST = new HaReport.HealthInfo("UNREACHABLE", "connection refused", NOON);
 
     private HaReport.MasterInfo master = new HaReport.MasterInfo("n1", "a", 3, NOON, "first master");
@@ -40,12 +40,12 @@ class StatusEvaluatorTest {
     private List<HaReport.DepartedNode> departed = List.of();
     private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
     private String connection = "CONNECTED";
-    private String meetingPlace = "zk:2181";
+    private String connectString = "zk:2181";
     private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
 
-    private HaReport.ClusterStatus judge(HaReport.MemberInfo... members) {
+    private HaReport.ClusterStatus evaluate(HaReport.MemberInfo... members) {
         return StatusEvaluator.evaluate(
                 new StatusEvaluator.StatusInput(
                         now,
@@ -56,7 +56,7 @@ class StatusEvaluatorTest {
                         List.of(members),
                         groups,
                         departed,
-                        new HaReport.CoordinationInfo(connection, NOON, meetingPlace, Duration.ofSeconds(6), null),
+                        new HaReport.CoordinationInfo(connection, NOON, connectString, Duration.ofSeconds(6), null),
                         failureDetection,
                         null,
                         Set.of(Role.MASTER, Role.ANY),
@@ -110,8 +110,8 @@ class StatusEvaluatorTest {
 
     @Test
     void allIsWellWithAMasterAndHealthyMembers() {
-        assertThat(judge(
-                        member("n1", "a", "UP", WELL),
+        assertThat(evaluate(
+                        member("n1", "a", "UP", HEALTHY),
                         member("n2", "b", "UP", new HaReport.HealthInfo("RAMPING", "back", NOON))))
                 .isEqualTo(new HaReport.ClusterStatus(
                         StatusLevel.OK,
@@ -123,10 +123,10 @@ class StatusEvaluatorTest {
 
     @Test
     void aDrainedNodeIsNoFault() {
-        HaReport.ClusterStatus status = judge(
-                member("n1", "a", "UP", WELL),
-                member("n2", "b", "DRAINED", WELL, new HaReport.DrainInfo(NOON, "olga", "new fans")),
-                member("n3", "c", "DRAINING", WELL));
+        HaReport.ClusterStatus status = evaluate(
+                member("n1", "a", "UP", HEALTHY),
+                member("n2", "b", "DRAINED", HEALTHY, new HaReport.DrainInfo(NOON, "olga", "new fans")),
+                member("n3", "c", "DRAINING", HEALTHY));
 
         assertThat(status.level()).isEqualTo(StatusLevel.OK);
         assertThat(status.since()).isNull();
@@ -139,18 +139,18 @@ class StatusEvaluatorTest {
         master = null;
         masterless = new HaReport.Masterless(NOON.plusSeconds(7), "n3", 2L);
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertOutage(
                 status,
                 TaskCategory.MASTER,
                 "There is no master. The last one was n3, in epoch 2",
-                "Another node is elected by itself, within the session timeout");
+                "Another node is elected automatically within the session timeout");
         assertThat(status.since()).isEqualTo(NOON.plusSeconds(7));
         assertThat(status.summary()).isEqualTo("MASTER tasks cannot run, ANY and DURABLE tasks can");
 
         operated = true;
-        assertThat(judge(member("n1", "a", "UP", WELL)).concerns().get(0).advice())
+        assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns().get(0).advice())
                 .isEqualTo("Promote a node, or start the last master again");
     }
 
@@ -168,31 +168,32 @@ class StatusEvaluatorTest {
     void groupsThatGetNoMasterWithinAnElectionKeepTheirTasksWaiting() {
         groups = List.of(group("accounts", 64, 3, 30), group("imports", 1, 1, 10), group("exports", 1, 1, 1));
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertOutage(
                 status,
                 TaskCategory.GROUP,
-                "No node leads accounts (3), imports",
-                "Start a node that may be master, or resume one: with 'group' where it is drained for that");
+                "There is no master for accounts (3), imports",
+                "Start or resume a master-eligible node. If a node is drained for the group,"
+                        + " resume it with the parameter 'group'");
         assertThat(status.since()).isEqualTo(NOON.plusSeconds(30));
         assertThat(status.summary()).isEqualTo("GROUP tasks cannot run, MASTER, ANY and DURABLE tasks can");
 
         groups = List.of(group("exports", 1, 1, 1));
-        assertThat(judge(member("n1", "a", "UP", WELL)).level()).isEqualTo(StatusLevel.OK);
+        assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).level()).isEqualTo(StatusLevel.OK);
     }
 
     @Test
     void groupsWaitForAMasterThatCannotBeReached() {
         groups = List.of(new HaReport.GroupInfo("accounts", 64, List.of(), null, Set.of()));
-        HaReport.MemberInfo well = member("n1", "a", "UP", WELL);
+        HaReport.MemberInfo well = member("n1", "a", "UP", HEALTHY);
         leads = Map.of("accounts", 21);
 
         assertOutage(
-                judge(well, member("n2", "b", "UP", LOST)),
+                evaluate(well, member("n2", "b", "UP", LOST)),
                 TaskCategory.GROUP,
-                "n2 leads accounts (21) and cannot be reached",
-                "See that it runs, and its address");
+                "n2 is master of accounts (21) and cannot be reached",
+                "Check that the node is running and that its address is correct");
     }
 
     @Test
@@ -200,31 +201,31 @@ class StatusEvaluatorTest {
         connection = "LOST";
         masterless = new HaReport.Masterless(NOON, "n1", 3L);
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertOutage(
                 status,
                 TaskCategory.MASTER,
                 "There is no master. The last one was n1, in epoch 3",
-                "There is a master again when ZooKeeper answers");
-        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("ZooKeeper is out of reach");
+                "A master is elected when ZooKeeper is reachable again");
+        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("ZooKeeper is unreachable");
     }
 
-    /** As where it was paused together with the majority of the quorum. */
+    /** Covers a master that was paused together with the majority of the quorum. */
     @Test
     void aMasterThatCannotBeReachedIsAsGoodAsNone() {
         connection = "SUSPENDED";
-        meetingPlace = "jdbc:postgresql://db/desk";
+        connectString = "jdbc:postgresql://db/desk";
         master = new HaReport.MasterInfo("n2", "b", 4, NOON, "promotion");
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL), member("n2", "b", "UP", LOST));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n2", "b", "UP", LOST));
 
         assertOutage(
                 status,
                 TaskCategory.MASTER,
                 "n2 is master and cannot be reached",
-                "There is a master again when the database answers");
-        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("The database is out of reach");
+                "A master is elected when the database is reachable again");
+        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("The database is unreachable");
     }
 
     @Test
@@ -232,13 +233,13 @@ class StatusEvaluatorTest {
         durable = new DurableStatus(
                 new TaskStoreOutage(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertOutage(
                 status,
                 TaskCategory.DURABLE,
-                "The store of durable tasks does not answer: connection refused",
-                "See to the database, or ZooKeeper, that keeps them; they wait and are not lost");
+                "The task store does not respond: connection refused",
+                "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost");
         assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, true);
     }
 
@@ -252,7 +253,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 0);
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
         assertThat(texts(status, Severity.WARNING))
@@ -265,10 +266,10 @@ class StatusEvaluatorTest {
 
     @Test
     void tasksThatNoNodeTakesCannotRun() {
-        HaReport.ClusterStatus status = judge(member("n1", "a", "DRAINED", WELL), member("n2", "b", "UP", LOST));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "DRAINED", HEALTHY), member("n2", "b", "UP", LOST));
 
         assertThat(status.canRun()).containsEntry(TaskCategory.ANY, false);
-        assertThat(texts(status, Severity.CRITICAL)).containsExactly("No node takes ANY tasks");
+        assertThat(texts(status, Severity.CRITICAL)).containsExactly("No node accepts ANY tasks");
     }
 
     @Test
@@ -279,27 +280,30 @@ class StatusEvaluatorTest {
         failureDetection = new HaReport.FailureDetectionInfo(
                 true, List.of(new HaReport.SickTaskInfo("desk.price", List.of("n2", "n3"), NOON)));
 
-        HaReport.ClusterStatus status = judge(member("n1", "a", "UP", WELL), member("n3", "c", "UP", LOST));
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 
         assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
         assertThat(status.since()).isEqualTo(NOON.minusSeconds(5));
         assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
                         "n3 is UNREACHABLE: connection refused",
-                        "n9 is gone and did not sign off",
-                        "Task desk.price is overdue wherever it runs: n2, n3",
-                        "So many nodes look sick that all of them are used");
+                        "n9 left the cluster unexpectedly",
+                        "Task desk.price is overdue on several nodes: n2, n3",
+                        "Too many nodes are sick to exclude them, so all nodes receive tasks");
     }
 
     @Test
     void aMasterThatIsNoMemberIsReachedByNoCallAndANodeThatHasNotJoinedIsAmiss() {
         self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
 
-        HaReport.ClusterStatus status = judge(member("n1", "another", "UP", WELL));
+        HaReport.ClusterStatus status = evaluate(member("n1", "another", "UP", HEALTHY));
 
         assertOutage(
-                status, TaskCategory.MASTER, "n1 is master and no member, so that no call reaches it", "See its log");
-        assertThat(texts(status, Severity.WARNING)).containsExactly("n1 is no member of the cluster");
+                status,
+                TaskCategory.MASTER,
+                "n1 is master but not a member, so calls cannot reach it",
+                "Check the node's log");
+        assertThat(texts(status, Severity.WARNING)).containsExactly("n1 is not a member of the cluster");
     }
 
     @Test
@@ -315,17 +319,17 @@ class StatusEvaluatorTest {
 
     @Test
     void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
-        HaReport.MemberInfo n1 = member("n1", "a", "UP", WELL);
+        HaReport.MemberInfo n1 = member("n1", "a", "UP", HEALTHY);
         DurableStatus well = durable;
         for (int time = 0; time < 2; time++) {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
                 durable = new DurableStatus(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
-                assertThat(judge(n1).since()).isEqualTo(begin);
+                assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }
             durable = well;
-            assertThat(judge(n1).since()).isNull();
+            assertThat(evaluate(n1).since()).isNull();
         }
     }
 }

@@ -9,14 +9,14 @@ import org.hatask.support.metrics.Documented;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** The alert rules of the documentation, read by Prometheus itself. */
+/** Checks the documentation's alert rules with Prometheus's own tool. */
 class AlertRulesTest {
 
     private static final Pattern ALERT = Pattern.compile("alert: (\\w+)");
 
     @Test
     @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool#isThere",
+            value = "org.hatask.internal.metrics.Promtool.isAvailable",
             disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
     void prometheusUnderstandsThem() throws Exception {
         assertThat(Promtool.run("check", "rules", Documented.ALERTS.toString())).contains("SUCCESS");
@@ -24,7 +24,7 @@ class AlertRulesTest {
 
     @Test
     @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool#isThere",
+            value = "org.hatask.internal.metrics.Promtool.isAvailable",
             disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
     void theyFireWhenTheyShouldAndNotWhenTheyShouldNot() throws Exception {
         assertThat(Promtool.run("test", "rules", Documented.ALERT_TESTS.toString()))

@@ -8,17 +8,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The checker of Prometheus, from the binaries of this machine. */
+/** Runs Prometheus's {@code promtool} from the binaries that are installed on this machine. */
 final class Promtool {
 
     private Promtool() {}
 
-    /** Where the build must tell the truth, a test without it is not skipped but fails. */
-    static boolean isThere() {
+    /** Returns whether the test should run. In a strict build, a missing tool fails the test instead of skipping it. */
+    static boolean isAvailable() {
         return "true".equals(System.getenv("CI")) || find().isPresent();
     }
 
-    /** Runs it to its end; what it says. */
+    /** Runs the tool to completion and returns its output. */
     static String run(String... arguments) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(find().orElseThrow(

@@ -18,28 +18,29 @@ import org.hatask.spi.TaskCounts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A scrape costs the store little, and the store costs a scrape little. On a clock that only the test moves. */
+/** Checks, with a manual clock, that scrapes rarely query the store and that a slow store barely delays them. */
 class TaskCountsRefresherTest {
 
-    private static final Duration KEEP = Duration.ofSeconds(10);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
 
-    private final ExecutorService asking = Executors.newSingleThreadExecutor();
+    private final ExecutorService executor = Executors.newSingleThreadExecutor();
     private final AtomicLong nanos = new AtomicLong();
-    private final AtomicInteger asked = new AtomicInteger();
+    private final AtomicInteger queries = new AtomicInteger();
     private volatile CountDownLatch hanging = new CountDownLatch(0);
     private volatile boolean down;
-    private final TaskCountsRefresher figures = new TaskCountsRefresher(this::ask, KEEP, this::execute, nanos::get);
+    private final TaskCountsRefresher refresher =
+            new TaskCountsRefresher(this::queryStore, REFRESH_INTERVAL, this::execute, nanos::get);
 
-    /** A store that does not hang answers within a scrape's patience, however busy the machine is. */
-    private void execute(Runnable question) {
-        asking.execute(question);
+    /** Ensures that a healthy store responds before the scrape's timeout, even on a busy machine. */
+    private void execute(Runnable query) {
+        executor.execute(query);
         if (hanging.getCount() == 0) {
-            awaitAnswer();
+            awaitRefresh();
         }
     }
 
-    private TaskCounts ask() {
-        int number = asked.incrementAndGet();
+    private TaskCounts queryStore() {
+        int number = queries.incrementAndGet();
         try {
             hanging.await(60, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
@@ -54,11 +55,12 @@ class TaskCountsRefresherTest {
     @AfterEach
     void end() {
         hanging.countDown();
-        asking.shutdownNow();
+        executor.shutdownNow();
     }
 
     private long pending() {
-        return figures.counts()
+        return refresher
+                .counts()
                 .map(counts -> counts.byState().get(TaskState.PENDING))
                 .orElse(-1L);
     }
@@ -77,35 +79,35 @@ class TaskCountsRefresherTest {
     void theStoreIsAskedOnceForAllGaugesAndNotAgainWhileTheFiguresAreGood() {
         for (int i = 0; i < 20; i++) {
             assertThat(pending()).isOne();
-            assertThat(figures.age()).isZero();
+            assertThat(refresher.age()).isZero();
         }
-        nanos.addAndGet(KEEP.toNanos() - 1);
+        nanos.addAndGet(REFRESH_INTERVAL.toNanos() - 1);
         assertThat(pending()).isOne();
 
         nanos.addAndGet(1);
 
         assertThat(pending()).isEqualTo(2);
-        assertThat(asked).hasValue(2);
+        assertThat(queries).hasValue(2);
     }
 
     @Test
     void aScrapeDoesNotWaitLongForAStoreThatHangsNorASecondTime() {
         pending();
         hanging = new CountDownLatch(1);
-        nanos.addAndGet(KEEP.toNanos());
+        nanos.addAndGet(REFRESH_INTERVAL.toNanos());
 
         long start = System.nanoTime();
         assertThat(pending()).isOne();
         for (int i = 0; i < 1000; i++) {
-            nanos.addAndGet(KEEP.toNanos() / 1000);
+            nanos.addAndGet(REFRESH_INTERVAL.toNanos() / 1000);
             assertThat(pending()).isOne();
         }
 
-        // A single patience, and no other question while the first is not answered.
+        // The scrape waits only once, and no second query starts while the first is running.
         assertThat(Duration.ofNanos(System.nanoTime() - start))
                 .isBetween(TaskCountsRefresher.MAX_WAIT, Duration.ofSeconds(10));
-        await().untilAsserted(() -> assertThat(asked).hasValue(2));
-        assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(2));
+        await().untilAsserted(() -> assertThat(queries).hasValue(2));
+        assertThat(refresher.age()).isEqualTo(REFRESH_INTERVAL.multipliedBy(2));
         hanging.countDown();
         await().until(() -> pending() == 3);
     }
@@ -116,9 +118,9 @@ class TaskCountsRefresherTest {
         pending();
         Duration shortest = Duration.ofDays(1);
         for (int i = 0; i < 5; i++) {
-            // The failure of the last time is there before the store hangs.
-            int before = asked.get();
-            nanos.addAndGet(KEEP.toNanos());
+            // The previous query must have failed before the store hangs.
+            int before = queries.get();
+            nanos.addAndGet(REFRESH_INTERVAL.toNanos());
             hanging = new CountDownLatch(1);
 
             long start = System.nanoTime();
@@ -126,16 +128,16 @@ class TaskCountsRefresherTest {
             Duration took = Duration.ofNanos(System.nanoTime() - start);
 
             shortest = took.compareTo(shortest) < 0 ? took : shortest;
-            await().until(() -> asked.get() > before);
+            await().until(() -> queries.get() > before);
             hanging.countDown();
-            awaitAnswer();
+            awaitRefresh();
         }
         assertThat(shortest).isLessThan(TaskCountsRefresher.MAX_WAIT);
     }
 
-    /** One thread asks: when it does something else, it has heard the answer. */
-    private void awaitAnswer() {
-        assertThat(CompletableFuture.runAsync(() -> {}, asking)).succeedsWithin(Duration.ofSeconds(30));
+    /** Waits for the running query. The executor has one thread, so a later task runs only after the query. */
+    private void awaitRefresh() {
+        assertThat(CompletableFuture.runAsync(() -> {}, executor)).succeedsWithin(Duration.ofSeconds(30));
     }
 
     @Test
@@ -143,26 +145,27 @@ class TaskCountsRefresherTest {
         pending();
         down = true;
 
-        nanos.addAndGet(KEEP.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR).toNanos());
+        nanos.addAndGet(
+                REFRESH_INTERVAL.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR).toNanos());
         assertThat(pending()).isOne();
-        assertThat(figures.age()).isEqualTo(KEEP.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR));
+        assertThat(refresher.age()).isEqualTo(REFRESH_INTERVAL.multipliedBy(TaskCountsRefresher.EXPIRY_FACTOR));
         nanos.addAndGet(1);
-        assertThat(figures.counts()).isEmpty();
+        assertThat(refresher.counts()).isEmpty();
 
         down = false;
-        nanos.addAndGet(KEEP.toNanos());
+        nanos.addAndGet(REFRESH_INTERVAL.toNanos());
         await().until(() -> pending() > 1);
-        assertThat(figures.age()).isZero();
+        assertThat(refresher.age()).isZero();
     }
 
     @Test
     void theAgeCountsFromTheStartWhenThereNeverWereFigures() {
         down = true;
-        assertThat(figures.counts()).isEmpty();
+        assertThat(refresher.counts()).isEmpty();
 
-        nanos.addAndGet(KEEP.toNanos() / 2);
+        nanos.addAndGet(REFRESH_INTERVAL.toNanos() / 2);
 
-        assertThat(figures.age()).isEqualTo(KEEP.dividedBy(2));
-        assertThat(figures.counts()).isEmpty();
+        assertThat(refresher.age()).isEqualTo(REFRESH_INTERVAL.dividedBy(2));
+        assertThat(refresher.counts()).isEmpty();
     }
 }

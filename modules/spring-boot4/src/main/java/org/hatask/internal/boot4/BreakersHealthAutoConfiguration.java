@@ -14,7 +14,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
 import org.springframework.context.annotation.Bean;
 
-/** A sick node is no reason for this one to call itself sick: Resilience4j's health indicator looks at the application's breakers. */
+/**
+ * Restricts Resilience4j's health indicator to the application's circuit breakers, so that a sick peer does not make
+ * this node unhealthy.
+ */
 @AutoConfiguration(
         after = CircuitBreakerAutoConfiguration.class,
         before = CircuitBreakersHealthIndicatorAutoConfiguration.class)
@@ -23,7 +26,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnProperty("management.health.circuitbreakers.enabled")
 public class BreakersHealthAutoConfiguration {
 
-    /** By the name under which Resilience4j's own gives way. */
+    /** Uses the bean name of Resilience4j's own indicator, which then backs off. */
     @Bean
     @ConditionalOnMissingBean(name = "circuitBreakersHealthIndicator")
     CircuitBreakersHealthIndicator circuitBreakersHealthIndicator(

@@ -16,15 +16,15 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Web server and health, as Spring Boot 4 knows them. */
+/** Adapts HA Task to the web server and health types of Spring Boot 4. */
 @AutoConfiguration(after = HaEndpointAutoConfiguration.class)
 public class HaBoot4AutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(WebServerApplicationContext.class)
-    static class Server {
+    static class WebServerConfiguration {
 
-        /** None where the server is another's, as in tests and in a container that the application is deployed in. */
+        /** Returns null if the application has no embedded server, as in mock tests and in an external container. */
         @Bean
         @Nullable
         EmbeddedServer haEmbeddedServer(ApplicationContext context) {
@@ -37,7 +37,7 @@ public class HaBoot4AutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
     @ConditionalOnBean(HaHealth.class)
-    static class Indicator {
+    static class HealthConfiguration {
 
         @Bean
         @ConditionalOnEnabledHealthIndicator("ha")

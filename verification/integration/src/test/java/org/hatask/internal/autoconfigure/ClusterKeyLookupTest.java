@@ -149,11 +149,13 @@ class ClusterKeyLookupTest {
         Path his = Files.writeString(directory.resolve("his"), "x");
         Path file = directory.resolve("cluster.key");
         Files.createSymbolicLink(file, his);
-        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate()).hasMessageContaining("somebody else");
+        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate())
+                .hasMessageContaining("not a regular file owned by the current user");
 
         Files.delete(file);
         Files.writeString(file, "x");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
-        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate()).hasMessageContaining("others may open");
+        assertThatThrownBy(() -> new LocalKeyFile(directory).readOrCreate())
+                .hasMessageContaining("other users can access");
     }
 }

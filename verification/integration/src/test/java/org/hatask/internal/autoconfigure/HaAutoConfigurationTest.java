@@ -487,7 +487,7 @@ class HaAutoConfigurationTest {
         assertRefused("ha.failure-detection.bad-rate=101", "between 1 and 100");
         assertRefused("ha.failure-detection.window=1500ms", "whole seconds");
         assertRefused("ha.failure-detection.max-ejected=half", "a percentage between 0% and 100%");
-        assertRefused("ha.zookeeper.embedded.ensemble=n1@h", "one or the other");
+        assertRefused("ha.zookeeper.embedded.ensemble=n1@h", "exclude each other");
         assertRefused("ha.zookeeper.session-timeout=3s", "ha.zookeeper.session-timeout");
         assertRefused("ha.topology=pair", "Topology");
         assertRefused("ha.standby=cold", "left out unless ha.topology=primary-backup");

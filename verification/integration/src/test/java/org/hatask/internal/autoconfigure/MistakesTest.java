@@ -115,7 +115,7 @@ class MistakesTest {
     @ParameterizedTest
     @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
     void aSwitchThatWouldBeOnAndOffAtOnce(String setting, CapturedOutput output) {
-        assertEndsTheStart(output, "Write true or false", setting);
+        assertEndsTheStart(output, "Set it to true or false", setting);
     }
 
     static List<String> misspelt() throws IOException {

@@ -284,17 +284,16 @@ class ConsoleTest {
         browser.awaitTrue("document.querySelectorAll('.spark polyline').length > 0");
 
         await().untilAsserted(() -> assertThat(browser.text("#summary"))
-                .startsWith(nodes.masterId() + " leads epoch ")
+                .startsWith(nodes.masterId() + " is master in epoch ")
                 .endsWith("3 nodes"));
         assertThat(browser.text("#nodes-body")).contains("n1", "n2", "n3", "version 7.4.1", "MASTER", "WORKER", "UP");
         assertThat(browser.text("#changes")).contains("first master", "n1", "n2");
-        assertThat(browser.evaluate("document.querySelectorAll('.reign').length")
-                        .asInt())
+        assertThat(browser.evaluate("document.querySelectorAll('.term').length").asInt())
                 .isGreaterThanOrEqualTo(3);
         browser.awaitText("#tasks-body", "desk.price", "/s");
         browser.awaitTrue("document.getElementById('running-body').innerText.includes('× the usual')");
         browser.awaitText("#running-body", "desk.report", "desk.price");
-        assertThat(browser.text("#events-body")).contains("leads in epoch");
+        assertThat(browser.text("#events-body")).contains("became master in epoch");
         browser.awaitTrue("document.title === 'OK · test'");
         judge("ok", 375, true);
         judge("ok", 1920, false);
@@ -349,7 +348,8 @@ class ConsoleTest {
         browser.click("#confirm-yes");
         browser.awaitTrue("document.getElementById('concerns').hidden");
         assertThat(isDrained(worker)).isFalse();
-        assertThat(browser.text("#events-body")).contains("anonymous ordered drain of " + worker + " (new fans): done");
+        assertThat(browser.text("#events-body"))
+                .contains("anonymous requested drain of " + worker + " (new fans): done");
     }
 
     private static void awaitConcern(String text) {
@@ -383,7 +383,7 @@ class ConsoleTest {
             browser.awaitTrue("document.getElementById('groups-body').innerText.includes('" + node + " 4')");
         }
         assertThat(browser.text("#groups-body")).contains("accounts", "12 partitions", "imports");
-        assertThat(browser.text("#nodes-body")).contains("leads accounts (4)");
+        assertThat(browser.text("#nodes-body")).contains("master of accounts (4)");
         judge("groups");
 
         ClusterState cluster = nodes.bean("n2", ClusterState.class);
@@ -517,7 +517,7 @@ class ConsoleTest {
         nodes.zooKeeper().stop();
         awaitLevel("OUTAGE");
         awaitConcern("There is no master. The last one was " + master + ", in epoch");
-        awaitConcern("ZooKeeper is out of reach");
+        awaitConcern("ZooKeeper is unreachable");
         await().untilAsserted(() ->
                 assertThat(browser.text("#summary")).startsWith("MASTER ").contains(" cannot run", " since "));
         try {
@@ -527,7 +527,7 @@ class ConsoleTest {
         }
         nodes.awaitAgreement();
         awaitLeaders();
-        browser.awaitTrue("document.getElementById('summary').textContent.includes('leads epoch')");
+        browser.awaitTrue("document.getElementById('summary').textContent.includes('is master in epoch')");
     }
 
     /** After an outage the groups may be given anew: first to who is back first, then to all. */
@@ -578,7 +578,7 @@ class ConsoleTest {
             int application = nodes.port("elsewhere");
             String management = node.getEnvironment().getProperty("local.management.port");
             browser.open("http://127.0.0.1:" + management + "/ops/ha");
-            browser.awaitTrue("document.getElementById('summary').textContent.includes('leads epoch')");
+            browser.awaitTrue("document.getElementById('summary').textContent.includes('is master in epoch')");
 
             // Without writes there is nothing to press but what changes the view.
             assertThat(browser.evaluate("document.querySelectorAll('[data-action]').length")
@@ -599,7 +599,7 @@ class ConsoleTest {
         stack.start(stack.open, "below", stack.contextPath, "spring.mvc.servlet.path=" + servletPath);
         try {
             browser.open("http://127.0.0.1:" + nodes.port("below") + "/desk/eu-1" + servletPath + "/ha");
-            browser.awaitTrue("document.getElementById('summary').textContent.includes('leads epoch')");
+            browser.awaitTrue("document.getElementById('summary').textContent.includes('is master in epoch')");
         } finally {
             nodes.stop("below");
         }

@@ -54,7 +54,7 @@ class ClosedDoorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"servlet, TomcatWebServer has no WebSocket support here", "reactive, WebFlux runs on TomcatWebServer"})
+    @CsvSource({"servlet, TomcatWebServer has no WebSocket support", "reactive, WebFlux runs on TomcatWebServer"})
     void theNodeSaysOnceThatItOnlyCallsAndWhy(String type, String reason, CapturedOutput output) throws Exception {
         nodes.start(
                 type,

@@ -94,7 +94,7 @@ class AlertsIT extends ProcessTest {
         page.awaitText("#durable-totals [data-label=Waiting]", "3");
         sql("UPDATE ha_task SET due_at = due_at - 600000");
         until(() -> {}, "HaDurableTasksWait");
-        page.awaitText("#durable-note", "the longest due waits for 1");
+        page.awaitText("#durable-note", "the oldest due task has waited for 1");
 
         sql("UPDATE ha_task SET arguments = '[1, 2]'");
         sql("UPDATE ha_task SET state = 'OF_TOMORROW' WHERE id = (SELECT MIN(id) FROM ha_task)");
@@ -124,7 +124,7 @@ class AlertsIT extends ProcessTest {
         page.awaitText("[data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
 
         until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaNodeSick", "HaPanic");
-        page.awaitText("#concerns", "is SICK", "So many nodes look sick");
+        page.awaitText("#concerns", "is SICK", "Too many nodes are sick");
     }
 
     private void zooKeeperHangs(NodeProcess stray) throws Throwable {
@@ -148,7 +148,7 @@ class AlertsIT extends ProcessTest {
                 "HaCallsNotExecuted",
                 "HaNodeOutside",
                 "HaMembersDiffer");
-        page.awaitText("main", "OUTAGE", "There is no master", "ZooKeeper is out of reach");
+        page.awaitText("main", "OUTAGE", "There is no master", "ZooKeeper is unreachable");
 
         zooKeeper.process().resume();
         until(() -> {}, "HaTwoMasters");
@@ -164,7 +164,7 @@ class AlertsIT extends ProcessTest {
                 },
                 "HaTaskStuck",
                 "HaTaskSick");
-        page.awaitText("#concerns", "trouble.ignoresInterrupts is overdue wherever it runs");
+        page.awaitText("#concerns", "trouble.ignoresInterrupts is overdue on several nodes");
     }
 
     /** Repeats the action twice a second until all these alerts have fired. */

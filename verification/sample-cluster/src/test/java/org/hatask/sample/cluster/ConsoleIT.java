@@ -42,7 +42,7 @@ class ConsoleIT extends ProcessTest {
               const level = document.getElementById('level').textContent;
               const summary = document.getElementById('summary').textContent;
               if (level !== 'OK' || !summary.startsWith('%s leads')) window.seen.change ??= Date.now();
-              if (summary.includes('leads epoch %d ')) window.seen.master ??= Date.now();
+              if (summary.includes('is master in epoch %d ')) window.seen.master ??= Date.now();
             }).observe(document.getElementById('state'), {subtree: true, childList: true, characterData: true});
             """;
 
@@ -77,16 +77,16 @@ class ConsoleIT extends ProcessTest {
             assertThat(Duration.between(killed, change)).isLessThan(BOUND);
             assertThat(Duration.between(killed, master)).isLessThan(BOUND);
             // The node is no longer a member, and is shown as missing.
-            browser.awaitTrue("document.getElementById('nodes-body').innerText.includes('without signing off')");
+            browser.awaitTrue("document.getElementById('nodes-body').innerText.includes('unexpectedly')");
             browser.awaitText("#level", "DEGRADED");
-            assertThat(browser.text("#concerns")).contains(old.master() + " is gone and did not sign off");
+            assertThat(browser.text("#concerns")).contains(old.master() + " left the cluster unexpectedly");
             browser.screenshot(Path.of("target/console/after-kill.png"));
             assertThat(browser.errors()).isEmpty();
         }
         stopLoadAndVerify();
         assertThat(log(witness))
-                .containsOnlyOnce("did not sign off")
-                .containsPattern("WARN .* " + old.master() + " .*did not sign off");
+                .containsOnlyOnce("left the cluster unexpectedly")
+                .containsPattern("WARN .* " + old.master() + " .*left the cluster unexpectedly");
     }
 
     @Test
@@ -154,7 +154,7 @@ class ConsoleIT extends ProcessTest {
         FutureTask<DeskClient.Response> waiting = new FutureTask<>(() -> book(asked, "waits"));
         new Thread(waiting).start();
         page.awaitText("#blocked-body", "book", asked.id());
-        page.awaitText("#tasks-note", "no answer");
+        page.awaitText("#tasks-note", "no response");
         page.screenshot(Path.of("target/console/no-majority.png"));
 
         others.forEach(NodeProcess::resume);
@@ -171,7 +171,7 @@ class ConsoleIT extends ProcessTest {
 
         page.awaitText("#state", "OUTAGE", "DURABLE");
         report("FIGURE the database killed: the page is red after %s", millis(killed, Instant.now()));
-        page.awaitText("#concerns", "The store of durable tasks does not answer");
+        page.awaitText("#concerns", "The task store does not respond");
         int before = log(asked).length();
         String allClear = "The task store responds again";
         await().during(Duration.ofSeconds(6))
@@ -193,7 +193,7 @@ class ConsoleIT extends ProcessTest {
         worker.kill();
 
         await().untilAsserted(() -> assertThat(log(master).substring(before))
-                .containsPattern("WARN .* " + worker.id() + " is gone and did not sign off"));
+                .containsPattern("WARN .* " + worker.id() + " left the cluster unexpectedly"));
     }
 
     private static DeskClient.Response book(NodeProcess node, String reference) throws IOException {

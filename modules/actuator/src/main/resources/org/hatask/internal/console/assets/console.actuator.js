@@ -1,14 +1,14 @@
-// Talks to the actuator, with whatever the browser knows of the user: a session's cookie, or Basic credentials.
+// Sends requests to the actuator with the browser's session cookie or Basic credentials.
 
-const PATIENCE = 3000;
-/** Long, because the node goes on with a request to the store that the browser has aborted. */
-const STORE_PATIENCE = 60_000;
-const ORDER_PATIENCE = 60_000;
+const REPORT_TIMEOUT = 3000;
+/** Long, because the node continues a store query even after the browser has aborted the request. */
+const STORE_TIMEOUT = 60_000;
+const COMMAND_TIMEOUT = 60_000;
 
 const endpoint = meta('ha-endpoint').content;
 const token = meta('ha-token');
 
-/** Whether the endpoint takes commands at all; whom it takes them from is the application's to say. */
+/** Whether the endpoint accepts commands. The application's security rules decide which users may send them. */
 export const commands = meta('ha-commands').content === 'true';
 
 export const exposed = endpoint !== '';
@@ -17,55 +17,55 @@ function meta(name) {
   return document.querySelector(`meta[name="${name}"]`);
 }
 
-/** Why there is no answer, as a sentence for people. */
-export class NoAnswer extends Error {}
+/** A failed request. The message is shown to the user. */
+export class RequestError extends Error {}
 
-/** What the endpoint says; null where it knows nothing of that. */
+/** Returns the JSON at a path of the endpoint, or null if the section does not exist. */
 export async function read(path = '') {
-  const response = await send(path, { signal: AbortSignal.timeout(path === '' ? PATIENCE : STORE_PATIENCE) });
+  const response = await send(path, { signal: AbortSignal.timeout(path === '' ? REPORT_TIMEOUT : STORE_TIMEOUT) });
   if (response.status === 404 && path !== '') {
     return null;
   }
   if (!response.ok) {
-    throw new NoAnswer(problem(response));
+    throw new RequestError(problem(response));
   }
   return response.json();
 }
 
-/** Orders something. Always answers with whether it was done or is under way, and with a sentence. */
-export async function order(path, what) {
+/** Sends a command and never throws. The result has a message, and `done` if the command is done or in progress. */
+export async function sendCommand(path, command) {
   try {
     const headers = { 'Content-Type': 'application/json' };
     if (token.dataset.header) {
       headers[token.dataset.header] = token.content;
     }
     const response = await send(path, {
-      method: 'POST', headers, body: JSON.stringify(what), signal: AbortSignal.timeout(ORDER_PATIENCE),
+      method: 'POST', headers, body: JSON.stringify(command), signal: AbortSignal.timeout(COMMAND_TIMEOUT),
     });
     const body = await response.json().catch(() => null);
-    return { done: response.ok, message: body?.message ?? (response.ok ? 'It is under way.' : problem(response)) };
+    return { done: response.ok, message: body?.message ?? (response.ok ? 'The command is in progress.' : problem(response)) };
   } catch (error) {
-    return { done: false, message: `${error.message} Whether it was ordered is not known.` };
+    return { done: false, message: `${error.message} The command may or may not have been executed.` };
   }
 }
 
 async function send(path, options) {
   try {
-    // Told apart from a page's own request, applications answer with a status instead of a page to log in.
+    // X-Requested-With makes applications respond with a status code instead of a login page.
     const headers = { Accept: 'application/json', 'X-Requested-With': 'XMLHttpRequest', ...options.headers };
     return await fetch(endpoint + path, { ...options, headers, redirect: 'manual', cache: 'no-store' });
   } catch (error) {
-    throw new NoAnswer(error.name === 'TimeoutError' ? 'The node does not answer.' : 'The node cannot be reached.');
+    throw new RequestError(error.name === 'TimeoutError' ? 'The node does not respond.' : 'The node cannot be reached.');
   }
 }
 
 function problem(response) {
   if (response.type === 'opaqueredirect' || response.status === 401) {
-    return 'You are not logged in (any more): load this page again.';
+    return 'You are not logged in. Reload this page.';
   } else if (response.status === 403) {
-    return 'The application does not allow you this. If you have logged in again meanwhile, load this page again.';
+    return 'Access is denied. If you have logged in again in the meantime, reload this page.';
   } else if (response.status === 404) {
-    return 'The endpoint is not there.';
+    return 'The endpoint was not found.';
   }
-  return `The node answered with status ${response.status}.`;
+  return `The node responded with status ${response.status}.`;
 }

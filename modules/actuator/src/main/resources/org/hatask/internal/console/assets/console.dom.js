@@ -1,19 +1,19 @@
-// Builds what a page shows, and changes what is shown as little as possible: an element that stays keeps its focus, and text
-// that stays is not read out again. Data only ever becomes text and attributes, never markup.
+// Builds elements and patches the page with minimal changes, so that elements keep the focus and screen readers do not
+// repeat unchanged text. Data becomes only text and attributes, never markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** An element. Attributes that are null, undefined or false are left out; children may be nested, null or strings. */
+/** Creates an HTML element. Null, undefined and false attributes are omitted. Children may be nested, null or strings. */
 export function h(tag, attributes, ...children) {
-  return filled(document.createElement(tag), attributes, children);
+  return populate(document.createElement(tag), attributes, children);
 }
 
-/** The same of a drawing. */
+/** Creates an SVG element, with the same rules as h(). */
 export function s(tag, attributes, ...children) {
-  return filled(document.createElementNS(SVG, tag), attributes, children);
+  return populate(document.createElementNS(SVG, tag), attributes, children);
 }
 
-function filled(element, attributes, children) {
+function populate(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (value !== null && value !== undefined && value !== false) {
       element.setAttribute(name, value === true ? '' : value);
@@ -23,17 +23,17 @@ function filled(element, attributes, children) {
   return element;
 }
 
-/** Makes the children of an element those that are wanted; those with the same data-key are the same. */
+/** Patches the children of an element to match the wanted ones. Children are matched by data-key. */
 export function show(parent, ...wanted) {
   const holder = document.createDocumentFragment();
   holder.append(...wanted.flat(Infinity).filter(child => child !== null && child !== undefined && child !== false));
-  const around = aroundFocus(parent);
+  const around = focusPath(parent);
   patchChildren(parent, holder);
   keepFocus(around);
 }
 
-/** The element with the focus and those around it, from the inside out. */
-function aroundFocus(parent) {
+/** Returns the focused element and its ancestors, innermost first. */
+function focusPath(parent) {
   const around = [];
   for (let element = document.activeElement; parent.contains(element); element = element.parentElement) {
     around.push(element);
@@ -41,7 +41,7 @@ function aroundFocus(parent) {
   return around;
 }
 
-/** An order takes its own button away, as Drain becomes Resume: the focus goes to the nearest that is left. */
+/** Moves the focus to the nearest remaining element if a button is replaced, as when Drain becomes Resume. */
 function keepFocus(around) {
   const left = around.find(element => element.isConnected);
   if (left && document.activeElement !== around[0]) {
@@ -97,7 +97,7 @@ function patch(live, want) {
     }
   }
   for (const { name } of [...live.attributes]) {
-    // Whether details are open, and where the focus is, is the reader's own business.
+    // Preserve the user's state: open details and the focus.
     if (!want.hasAttribute(name) && name !== 'open' && name !== 'tabindex') {
       live.removeAttribute(name);
     }

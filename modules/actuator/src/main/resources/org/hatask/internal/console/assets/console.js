@@ -1,17 +1,17 @@
-// The page: asks the node once a second, shows what it says, and sends what the operator orders.
+// The console's main module: polls the node every second, renders the report and sends operator commands.
 
-import { commands, exposed, order, read } from './console.actuator.js';
+import { commands, exposed, read, sendCommand } from './console.actuator.js';
 import { h, show } from './console.dom.js';
 import { Rates } from './console.rates.js';
 import { duration, moment } from './console.text.js';
 import { beginOf, drawing, mastership } from './console.timeline.js';
 import * as views from './console.views.js';
 
-const EVERY = 1000;
-const EVERY_WHEN_HIDDEN = 10_000;
-const STORE_EVERY = 3000;
-/** Answers that are older are called old. */
-const OLD = 3500;
+const POLL_INTERVAL = 1000;
+const HIDDEN_POLL_INTERVAL = 10_000;
+const STORE_POLL_INTERVAL = 3000;
+/** A report older than this is marked as stale. */
+const STALE_AFTER = 3500;
 const PAGE = 20;
 const SCHEDULES = 50;
 
@@ -19,70 +19,70 @@ const $ = id => document.getElementById(id);
 
 const rates = new Rates();
 let report = null;
-/** By the browser's clock: when the last answer came, and what the node's clock is ahead. */
-let answeredAt = null;
-let ahead = 0;
+/** The arrival time of the last report by the browser's clock, and the offset of the node's clock. */
+let receivedAt = null;
+let clockOffset = 0;
 let problem = null;
-const store = { overview: null, schedules: null, problem: null, filter: views.TO_SEE_TO, page: '', askedAt: 0, asking: false };
+const store = { overview: null, schedules: null, problem: null, filter: views.OPEN_OR_FAILED, page: '', polledAt: 0, polling: false };
 
-/** Ends the pause between two questions. */
+/** Ends the pause between two polls. */
 let wake = () => {};
 
-const nodeNow = () => Date.now() + ahead;
+const nodeNow = () => Date.now() + clockOffset;
 
-async function ask() {
+async function pollReport() {
   try {
     const answer = await read();
-    answeredAt = Date.now();
-    ahead = Date.parse(answer.now) - answeredAt;
+    receivedAt = Date.now();
+    clockOffset = Date.parse(answer.now) - receivedAt;
     report = answer;
     problem = null;
-    rates.add(report, answeredAt);
+    rates.add(report, receivedAt);
   } catch (error) {
     problem = error.message;
   }
 }
 
-/** The store is asked less often: it costs a query, or a round trip to ZooKeeper. Nothing waits for its answer. */
-async function askStore() {
-  if (store.asking || Date.now() - store.askedAt < STORE_EVERY) {
+/** Polls the store in the background, and less often, because each poll costs a query or a ZooKeeper request. */
+async function pollStore() {
+  if (store.polling || Date.now() - store.polledAt < STORE_POLL_INTERVAL) {
     return;
   }
-  store.asking = true;
-  store.askedAt = Date.now();
+  store.polling = true;
+  store.polledAt = Date.now();
   const { filter, page } = store;
   const query = new URLSearchParams({ limit: PAGE, ...(filter && { state: filter }), ...(page && { after: page }) });
   let answer;
   try {
-    // One after the other: a page never has two requests to the store open.
+    // Send the requests sequentially, so that a page never has two open requests to the store.
     const overview = await read(`/durable?${query}`);
     const schedules = await read(`/schedules?limit=${SCHEDULES}`);
     answer = { overview, schedules, problem: null };
   } catch (error) {
     answer = { problem: error.message };
   }
-  store.asking = false;
+  store.polling = false;
   if (filter === store.filter && page === store.page) {
     Object.assign(store, answer);
     render();
   } else {
-    seeStore();
+    refreshStore();
   }
 }
 
-/** Asks the store now, for what is to be seen now. */
-function seeStore() {
-  store.askedAt = 0;
-  askStore();
+/** Polls the store immediately. */
+function refreshStore() {
+  store.polledAt = 0;
+  pollStore();
 }
 
 async function loop() {
-  askStore();
-  await ask();
+  pollStore();
+  await pollReport();
   render();
   await new Promise(done => {
     wake = done;
-    setTimeout(done, document.hidden ? EVERY_WHEN_HIDDEN : EVERY);
+    setTimeout(done, document.hidden ? HIDDEN_POLL_INTERVAL : POLL_INTERVAL);
   });
   loop();
 }
@@ -93,14 +93,14 @@ function render() {
     return;
   }
   const now = nodeNow();
-  const seconds = (Date.now() - answeredAt) / 1000;
+  const seconds = (Date.now() - receivedAt) / 1000;
   show($('cluster'), report.cluster);
   show($('nodes-note'), `${report.architecture.executes}.`);
   show($('nodes-body'), views.nodes({ report, now, commands, consoles: sameAddress() }));
-  show($('running-note'), 'on all nodes, by their last heartbeat');
+  show($('running-note'), 'on all nodes, as of their last heartbeat');
   show($('blocked-body'), views.blocked({ report, seconds }));
   show($('running-body'), views.running({ report, seconds }));
-  show($('events-note'), `seen by ${report.node.id} since its start at ${moment(Date.parse(report.node.since), now)}, and orders`);
+  show($('events-note'), `seen by ${report.node.id} since its start at ${moment(Date.parse(report.node.since), now)}, and operator commands`);
   show($('events-body'), views.events(report, now));
   show($('tasks-note'), views.tasksNote(report));
   show($('tasks-body'), views.tasks({ report, rates }));
@@ -110,19 +110,19 @@ function render() {
   renderStore(now);
 }
 
-/** Whether this page is at the address by which nodes know this one, so that their pages can be told from their addresses. */
+/** Returns whether this page is served at the node's published address. Only then can links to other consoles be derived. */
 function sameAddress() {
   const own = new URL(`${report.node.uri}/ha`);
   return own.port === location.port && own.pathname === location.pathname && own.protocol === location.protocol;
 }
 
 function renderState() {
-  const age = answeredAt === null ? null : Date.now() - answeredAt;
-  const old = problem !== null || (age !== null && age > OLD && !document.hidden);
+  const age = receivedAt === null ? null : Date.now() - receivedAt;
+  const old = problem !== null || (age !== null && age > STALE_AFTER && !document.hidden);
   document.documentElement.classList.toggle('old', old);
   if (old) {
-    const what = report ? `What stands below is ${duration(age)} old, from ${moment(answeredAt + ahead, nodeNow())}.` : 'Nothing is known.';
-    line('OLD', report ? 'OLD DATA' : 'NO DATA', `${problem ?? 'The node does not answer.'} ${what}`);
+    const detail = report ? `The data below is ${duration(age)} old, from ${moment(receivedAt + clockOffset, nodeNow())}.` : 'No data has been received.';
+    line('OLD', report ? 'OLD DATA' : 'NO DATA', `${problem ?? 'The node does not respond.'} ${detail}`);
   } else if (report) {
     const { level, summary } = views.stateLine(report, nodeNow());
     line(level, level, summary);
@@ -131,7 +131,7 @@ function renderState() {
   show($('concerns'), items);
   $('concerns').dataset.level = report?.status.level ?? '';
   $('concerns').hidden = items.length === 0;
-  show($('age'), report ? `${report.node.id} · ${old ? 'no answer' : 'asked every second'}` : '');
+  show($('age'), report ? `${report.node.id} · ${old ? 'no response' : 'refreshed every second'}` : '');
   document.title = `${$('level').textContent} · ${report?.cluster ?? 'HA Task'}`;
 }
 
@@ -144,11 +144,11 @@ function line(level, word, summary) {
 function renderMastership(now) {
   const known = mastership(report, now);
   const width = Math.max(280, $('timeline').clientWidth);
-  const begin = beginOf($('span').value, known.reigns, now);
+  const begin = beginOf($('span').value, known.terms, now);
   const members = report.members.map(node => node.id);
   show($('timeline'), drawing(known, members, begin, now, width));
   show($('changes'), views.changes(known, report, now));
-  show($('mastership-note'), `When the master fails: ${report.architecture.whenTheMasterFails}.${views.appointed(report, now)}${report.groups ? ' A dot: the node got groups.' : ''}`);
+  show($('mastership-note'), `When the master fails: ${report.architecture.whenTheMasterFails}.${views.appointed(report, now)}${report.groups ? ' A dot marks an assignment of groups to a node.' : ''}`);
 }
 
 function renderStore(now) {
@@ -163,23 +163,23 @@ function renderStore(now) {
   show($('schedules-body'), views.schedules({ ...store.schedules, commands, now }));
 }
 
-// ---- What the operator does
+// ---- Operator commands
 
 const MEANING = {
-  promote: node => `${node} becomes master. ${report.master ? `${report.master.id} hands over in order.` : 'There is no master now.'}`,
-  demote: node => `${node} stops being master${report.topology === 'cluster' ? ', and another node is elected' : ', and nobody is until somebody is promoted'}.`,
-  drain: node => `${node} gets no tasks, does not lead and is not ready, also after a restart, until it is resumed.`,
-  resume: subject => `${subject} is no longer held back.`,
-  cancel: () => 'If it runs, it is told to stop. It is not executed again.',
-  retry: () => 'It is executed once more, with all its attempts.',
+  promote: node => `${node} becomes master. ${report.master ? `${report.master.id} hands over gracefully.` : 'There is no master now.'}`,
+  demote: node => `${node} stops being master${report.topology === 'cluster' ? ', and another node is elected' : ', and there is no master until a node is promoted'}.`,
+  drain: node => `${node} gets no tasks, is never master and is not ready, even after a restart, until it is resumed.`,
+  resume: subject => `${subject} can run tasks again.`,
+  cancel: () => 'A running attempt is asked to stop. The task is not executed again.',
+  retry: () => 'The task is executed again, with its full number of attempts.',
   dismiss: () => 'The status stops reporting the failures so far. Nothing is run again.',
 };
 
 const MEANING_FOR_GROUP = {
-  promote: group => `It becomes master of ${group}. Who is it now hands over in order.`,
+  promote: group => `The node becomes master of ${group}. The current master hands over gracefully.`,
   demote: group => `Another node becomes master of ${group}.`,
-  drain: group => `It leads nothing of ${group}, also after a restart, until it is resumed.`,
-  resume: group => `It may lead ${group} again.`,
+  drain: group => `The node is never master of ${group}, even after a restart, until it is resumed.`,
+  resume: group => `The node may be master of ${group} again.`,
 };
 
 const INPUT_OF_SCHEDULE = {
@@ -188,26 +188,27 @@ const INPUT_OF_SCHEDULE = {
 };
 
 const MEANING_OF_SCHEDULE = {
-  run: () => 'It runs now, beside its planned times.',
-  pause: () => 'No node begins it until it is resumed.',
-  resume: () => 'It goes on, and what was missed is made up for as the task says.',
-  change: () => 'It is due by this in the whole cluster, whatever the application says.',
-  restore: () => 'It is due as the application says.',
+  run: () => 'The task runs now, in addition to its scheduled times.',
+  pause: () => 'No run starts until the schedule is resumed.',
+  resume: () => 'The schedule continues. Missed runs follow the misfire policy of the task.',
+  change: () => 'This cron expression overrides the declared timing in the whole cluster.',
+  restore: () => 'The schedule uses the timing that the application declares.',
 };
 
 /**
- * @param ask what to ask for beside a yes, or null
- * @param nodes of which one is to be chosen
+ * Shows the confirmation dialog. Returns the user's input, or null if the user declines.
+ * @param inputLabel the label of the optional text field, or null to hide the field
+ * @param nodes the node ids to choose from
  */
-async function confirmed(action, subject, meaning, ask, nodes = []) {
+async function confirmed(action, subject, meaning, inputLabel, nodes = []) {
   const dialog = $('confirm');
   const name = action[0].toUpperCase() + action.slice(1);
   show($('confirm-title'), `${name} ${subject}?`);
   show($('confirm-text'), meaning(subject));
   show($('confirm-yes'), name);
   const reason = $('confirm-why');
-  reason.hidden = !ask;
-  show(reason.querySelector('span'), ask ?? '');
+  reason.hidden = !inputLabel;
+  show(reason.querySelector('span'), inputLabel ?? '');
   reason.querySelector('input').value = '';
   const node = $('confirm-node');
   node.hidden = nodes.length === 0;
@@ -229,32 +230,32 @@ async function act({ action, node, task, schedule, name, group }) {
   if (!yes) {
     return;
   }
-  await carryOut(`${action} ${node ?? name}`, ...node
+  await submit(`${action} ${node ?? name}`, ...node
     ? ['', { action, node, why: yes.text, ...epochSeen(action) }]
     : schedule === undefined
       ? ['/durable', task === undefined ? { action, task: name } : { action, id: task }]
       : ['/schedules', { action, task, id: schedule, [action === 'run' ? 'time' : 'cron']: yes.text }]);
 }
 
-/** An order that counts for one group alone. */
+/** Confirms and sends a command that applies to one group. */
 async function actFor(name, action) {
   const group = report.groups.find(known => known.name === name);
   const yes = await confirmed(action, `a node for ${name}`, () => MEANING_FOR_GROUP[action](name), 'Reason, for the history',
     views.nodesFor(action, group, report.members));
   if (yes) {
     const epoch = action === 'promote' || action === 'demote' ? group.masters[0]?.epoch : null;
-    await carryOut(`${action} ${yes.node} for ${name}`, '', { action, node: yes.node, group: name, why: yes.text, epoch });
+    await submit(`${action} ${yes.node} for ${name}`, '', { action, node: yes.node, group: name, why: yes.text, epoch });
   }
 }
 
-async function carryOut(what, path, command) {
-  notice('', `${what}: under way …`);
-  const answer = await order(path, command);
-  notice(answer.done ? 'done' : 'refused', `${what}: ${answer.message}`);
-  seeStore();
+async function submit(label, path, command) {
+  notice('', `${label}: in progress …`);
+  const answer = await sendCommand(path, command);
+  notice(answer.done ? 'done' : 'refused', `${label}: ${answer.message}`);
+  refreshStore();
 }
 
-/** Who changes the master has seen the one that is: in another epoch it is refused. */
+/** Returns the displayed epoch for a promotion or demotion, so that the command is refused if the master has changed. */
 function epochSeen(action) {
   return (action === 'promote' || action === 'demote') && report.master ? { epoch: report.master.epoch } : {};
 }
@@ -271,7 +272,7 @@ document.addEventListener('click', event => {
     act({ ...event.target.closest('button').dataset });
   } else if (filter !== undefined || page !== undefined) {
     Object.assign(store, { filter: filter ?? store.filter, page: page ?? '' });
-    seeStore();
+    refreshStore();
   }
 });
 $('span').addEventListener('change', render);
@@ -280,7 +281,7 @@ new ResizeObserver(() => report && renderMastership(nodeNow())).observe($('timel
 
 if (exposed) {
   // Between two answers as well: an answer that does not come grows old.
-  setInterval(renderState, EVERY);
+  setInterval(renderState, POLL_INTERVAL);
   loop();
 } else {
   line('OLD', 'NO DATA', 'The endpoint ha is not exposed over HTTP: add ha to management.endpoints.web.exposure.include.');

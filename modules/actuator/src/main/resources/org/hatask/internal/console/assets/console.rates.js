@@ -1,13 +1,13 @@
-// How the calls a second went in the last minute, while this page was open.
+// Keeps the call rates of the last minute, sampled while this page is open.
 
-const KEPT = 60_000;
+const RETENTION = 60_000;
 
 export class Rates {
   #samples = [];
 
   add(report, at) {
     this.#samples.push({ at, rates: new Map(report.tasks.map(task => [task.name, task.perSecond])) });
-    while (this.#samples[0].at < at - KEPT) {
+    while (this.#samples[0].at < at - RETENTION) {
       this.#samples.shift();
     }
   }

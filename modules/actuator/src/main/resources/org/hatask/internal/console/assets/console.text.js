@@ -1,4 +1,4 @@
-// How figures, durations and moments are written.
+// Formats numbers, durations and timestamps.
 
 const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' });
@@ -8,7 +8,7 @@ export function number(value) {
   return NUMBER.format(value);
 }
 
-/** Milliseconds as people say them: in the largest unit, with the next smaller one where it matters. */
+/** Formats milliseconds in the largest unit, followed by the next smaller unit from one minute on. */
 export function duration(millis) {
   const value = Math.max(0, millis);
   if (value < 10) {
@@ -30,13 +30,13 @@ function pair(large, unit, small, smallUnit) {
   return small === 0 ? `${large} ${unit}` : `${large} ${unit} ${small} ${smallUnit}`;
 }
 
-/** A moment: the time of today, else with the day. */
+/** Formats a timestamp. The date is omitted for today. */
 export function moment(millis, now) {
   const sameDay = new Date(millis).toDateString() === new Date(now).toDateString();
   return (sameDay ? TIME : DAY).format(millis);
 }
 
-/** An ISO-8601 duration of hours and less, as the endpoint writes it, in milliseconds; null for null. */
+/** Parses an ISO-8601 duration of hours, minutes and seconds into milliseconds. Returns null for null. */
 export function isoMillis(text) {
   const parts = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/.exec(text ?? '');
   return parts ? ((Number(parts[1] ?? 0) * 60 + Number(parts[2] ?? 0)) * 60 + Number(parts[3] ?? 0)) * 1000 : null;

@@ -1,4 +1,4 @@
-// Who was master when: a lane for each node, a bar for each epoch, and a band across all lanes where there was nobody.
+// Draws the history of masters: a lane for each node, a bar for each epoch, and a band for each period without a master.
 
 import { s } from './console.dom.js';
 import { duration, moment } from './console.text.js';
@@ -13,12 +13,14 @@ const MINUTE = 60_000;
 const STEPS = [1, 5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 10_080].map(minutes => minutes * MINUTE);
 
 /**
- * @param {object} report of the endpoint
- * @param {number} now by the clock of the node that was asked, in milliseconds, as all moments here
- * @return {{reigns: object[], gaps: object[], groups: object[]}} the first two with begin and end; a reign that goes on ends now
+ * Converts the history into terms of masters and gaps between the terms.
+ *
+ * @param {object} report the endpoint's report
+ * @param {number} now the time by the node's clock, in milliseconds like all timestamps here
+ * @return {{terms: object[], gaps: object[], groups: object[]}} terms and gaps have begin and end; the current term ends now
  */
 export function mastership(report, now) {
-  const reigns = [];
+  const terms = [];
   const gaps = [];
   report.history.forEach((change, i) => {
     const begin = Date.parse(change.since);
@@ -27,52 +29,52 @@ export function mastership(report, now) {
     }
     const next = report.history[i + 1];
     const end = next ? Math.max(begin, Date.parse(next.since) - (next.gapMillis ?? 0)) : null;
-    reigns.push({ ...change, begin, end });
+    terms.push({ ...change, begin, end });
   });
-  const last = reigns.at(-1);
+  const last = terms.at(-1);
   if (last && last.end === null) {
     const over = report.masterless ? Math.max(last.begin, Date.parse(report.masterless.since)) : now;
     last.end = over;
-    last.goesOn = !report.masterless;
+    last.ongoing = !report.masterless;
   }
   if (report.masterless) {
-    gaps.push({ begin: Date.parse(report.masterless.since), end: now, cause: 'there is no master', goesOn: true });
+    gaps.push({ begin: Date.parse(report.masterless.since), end: now, cause: 'there is no master', ongoing: true });
   }
-  return { reigns, gaps, groups: report.groups ?? [] };
+  return { terms, gaps, groups: report.groups ?? [] };
 }
 
-/** The first moment to show. */
-export function beginOf(span, reigns, now) {
+/** Returns the first timestamp to show. */
+export function beginOf(span, terms, now) {
   if (span === 'all' || span === 'auto') {
-    const known = span === 'all' ? reigns : reigns.slice(-SHOWN_AT_LEAST);
+    const known = span === 'all' ? terms : terms.slice(-SHOWN_AT_LEAST);
     const first = known.length ? known[0].begin : now;
-    // A little more than there is, so that the first bar is seen to begin.
+    // Add a margin, so that the start of the first bar is visible.
     return Math.min(now - 2 * MINUTE, first - (now - first) * 0.04);
   }
   return now - Number(span) * 1000;
 }
 
-export function drawing({ reigns, gaps, groups }, members, begin, now, width) {
-  const lanes = [...new Set([...members, ...reigns.filter(reign => reign.end >= begin).map(reign => reign.node)])].sort();
+export function drawing({ terms, gaps, groups }, members, begin, now, width) {
+  const lanes = [...new Set([...members, ...terms.filter(term => term.end >= begin).map(term => term.node)])].sort();
   const height = lanes.length * LANE + AXIS;
   const left = Math.min(LABEL, width / 4);
   const x = at => left + (width - left - 4) * Math.max(0, Math.min(1, (at - begin) / (now - begin)));
   const y = node => lanes.indexOf(node) * LANE;
-  return s('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': spoken(reigns, gaps, now) },
+  return s('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': ariaLabel(terms, gaps, now) },
     lanes.map(node => [
       s('line', { class: 'lane', x1: left, x2: width, y1: y(node) + LANE / 2, y2: y(node) + LANE / 2 }),
       s('text', { class: 'lane-name', x: 0, y: y(node) + LANE / 2 + 4 }, short(node, left)),
     ]),
     ticks(begin, now, x, height, width),
-    reigns.filter(reign => reign.end >= begin).map(reign => bar(reign, x, y(reign.node), now)),
+    terms.filter(term => term.end >= begin).map(term => bar(term, x, y(term.node), now)),
     gaps.filter(gap => gap.end >= begin).map(gap => band(gap, x, height - AXIS)),
     dots(groups, begin, x).filter(({ node }) => lanes.includes(node)).map(({ node, at, names, cause }) =>
       s('circle', { class: 'got', cx: x(at), cy: y(node) + LANE - 5, r: names.length > 1 ? 5 : 3.5 },
-        s('title', null, `${node} got ${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${names.length - 10} more` : ''}`
+        s('title', null, `${node} became master of ${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${names.length - 10} more` : ''}`
           + ` at ${moment(at, now)}: ${cause}`))));
 }
 
-/** When nodes got the last of what they lead of groups: one dot for all at about the same time, so that there is room for hundreds. */
+/** Returns the latest group assignments as dots. Assignments at about the same time share a dot, so that hundreds fit. */
 function dots(groups, begin, x) {
   const all = new Map();
   for (const { name, masters } of groups) {
@@ -87,14 +89,14 @@ function dots(groups, begin, x) {
   return [...all.values()];
 }
 
-function bar(reign, x, y, now) {
-  const from = x(reign.begin);
-  const wide = Math.max(2, x(reign.end) - from);
-  return s('g', { class: `reign${reign.goesOn ? ' goes-on' : ''}` },
-    s('title', null, `${reign.node}, epoch ${reign.epoch}: from ${moment(reign.begin, now)} for `
-      + `${duration(reign.end - reign.begin)}. ${reign.cause}`),
+function bar(term, x, y, now) {
+  const from = x(term.begin);
+  const wide = Math.max(2, x(term.end) - from);
+  return s('g', { class: `term${term.ongoing ? ' goes-on' : ''}` },
+    s('title', null, `${term.node}, epoch ${term.epoch}: from ${moment(term.begin, now)} for `
+      + `${duration(term.end - term.begin)}. ${term.cause}`),
     s('rect', { x: from, y: y + 6, width: wide, height: LANE - 12, rx: Math.min(4, wide / 2) }),
-    wide > 34 && s('text', { x: from + 7, y: y + LANE / 2 + 4 }, String(reign.epoch)));
+    wide > 34 && s('text', { x: from + 7, y: y + LANE / 2 + 4 }, String(term.epoch)));
 }
 
 function band(gap, x, height) {
@@ -110,7 +112,7 @@ function ticks(begin, now, x, height, width) {
   const all = [];
   const zone = new Date(now).getTimezoneOffset() * MINUTE;
   for (let at = Math.ceil((begin - zone) / step) * step + zone; at < now; at += step) {
-    // The last one would run into the edge.
+    // Skip a label that would overflow the right edge.
     if (x(at) < width - 44) {
       all.push(s('g', { class: 'tick' },
         s('line', { x1: x(at), x2: x(at), y1: 0, y2: height - AXIS + 4 }),
@@ -130,9 +132,9 @@ function short(name, width) {
   return name.length > most ? `${name.slice(0, most - 1)}…` : name;
 }
 
-function spoken(reigns, gaps, now) {
-  const last = reigns.at(-1);
-  const open = gaps.find(gap => gap.goesOn);
+function ariaLabel(terms, gaps, now) {
+  const last = terms.at(-1);
+  const open = gaps.find(gap => gap.ongoing);
   return open ? `No master for ${duration(now - open.begin)}`
     : last ? `${last.node} is master of epoch ${last.epoch}; the changes are in the table below` : 'No master is known yet';
 }

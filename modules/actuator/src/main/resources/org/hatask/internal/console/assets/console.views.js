@@ -1,4 +1,4 @@
-// What each section shows. Every function takes the state of the page and returns elements, and asks nobody.
+// Renders the sections. Each function turns the state of the page into elements and sends no requests.
 
 import { h, s } from './console.dom.js';
 import { duration, isoMillis, megabytes, moment, number, plural, rate } from './console.text.js';
@@ -6,21 +6,21 @@ import { duration, isoMillis, megabytes, moment, number, plural, rate } from './
 const SLOW = 3;
 const CHANGES_SHOWN = 5;
 const ROWS_SHOWN = 10;
-const HOW = { IN_ORDER: ', in order', VANISHED: ', without signing off' };
+const DEPARTURE_TEXT = { IN_ORDER: ', gracefully', VANISHED: ', unexpectedly' };
 
-// ---- The one line
+// ---- Status line
 
 export function stateLine(report, now) {
   const { level, since, summary } = report.status;
-  return { level, summary: level === 'OUTAGE' ? summary + (since ? ` ·${lasting(Date.parse(since), now)}` : '') : led(report, now) };
+  return { level, summary: level === 'OUTAGE' ? summary + (since ? ` ·${lasting(Date.parse(since), now)}` : '') : masterSummary(report, now) };
 }
 
 function lasting(since, now) {
   return ` since ${moment(since, now)} (${duration(now - since)})`;
 }
 
-function led(report, now) {
-  return `${report.master.id} leads epoch ${report.master.epoch}${lasting(Date.parse(report.master.since), now)}`
+function masterSummary(report, now) {
+  return `${report.master.id} is master in epoch ${report.master.epoch}${lasting(Date.parse(report.master.since), now)}`
     + ` · ${plural(report.members.length, 'node', 'nodes')}`;
 }
 
@@ -40,7 +40,7 @@ export function nodes({ report, now, commands, consoles }) {
   const rows = members.map(node => h('tr', { 'data-key': node.id, class: node.role === 'MASTER' ? 'is-master' : null },
     h('th', { scope: 'row' },
       node.id === report.node.id || !consoles ? node.id : h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id),
-      node.id === report.node.id && h('span', { class: 'tag' }, 'asked'),
+      node.id === report.node.id && h('span', { class: 'tag' }, 'this node'),
       h('small', null, [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`].filter(Boolean).join(' · '))),
     cell('Role', h('span', { class: `role ${node.role.toLowerCase()}` }, node.role), !node.acceptsTasks && h('small', null, 'only calls'), ledGroups(node.leads)),
     cell('State', ...condition(node)),
@@ -56,7 +56,7 @@ export function nodes({ report, now, commands, consoles }) {
     h('th', { scope: 'row' }, node.id),
     h('td', { colspan: 8 + (commands ? 1 : 0) + (reasons.size > 0 ? 1 : 0) },
       badge(node.how === 'VANISHED' ? 'bad' : 'quiet', node.how === 'VANISHED' ? 'GONE' : 'LEFT'), ' ',
-      `${duration(now - Date.parse(node.at))} ago${HOW[node.how] ?? ''}`)));
+      `${duration(now - Date.parse(node.at))} ago${DEPARTURE_TEXT[node.how] ?? ''}`)));
   return table('Nodes', ['Node', 'Role', 'State', '#Up for', reasons.size > 0 && 'Reason', '#Calls', '#Executed', '#In flight', '#Load', 'Heap', commands && 'Commands'], [...rows, ...gone]);
 }
 
@@ -69,7 +69,7 @@ function condition(node) {
   ];
 }
 
-/** Why nodes are not simply up, by their id. */
+/** Returns the reasons by node id for nodes that are drained or unhealthy. */
 function reasonsOf(members, now) {
   return new Map(members.map(node => [node.id, [
     node.drained && drainedBy(node.drained, now),
@@ -98,28 +98,28 @@ function nodeActions(node) {
 
 // ---- Mastership
 
-export function changes({ reigns, gaps }, report, now) {
-  if (reigns.length === 0) {
-    return h('p', { class: 'empty' }, 'No node has been master yet, as far as this node knows.');
+export function changes({ terms, gaps }, report, now) {
+  if (terms.length === 0) {
+    return h('p', { class: 'empty' }, 'This node has not seen a master yet.');
   }
-  return folded('Changes of master', ['#Epoch', 'Master', 'From', '#Lasted', '#Nobody before', 'Cause'], [...reigns].reverse().map(reign => h('tr', { 'data-key': `epoch-${reign.epoch}` },
-    h('th', { scope: 'row', class: 'figure', 'data-label': 'Epoch' }, String(reign.epoch)),
-    cell('Master', reign.node),
-    cell('From', moment(reign.begin, now)),
-    cell('Lasted', reign.goesOn ? [duration(now - reign.begin), h('span', { class: 'tag' }, 'now')] : duration(reign.end - reign.begin)),
-    cell('Nobody before', reign.gapMillis === null ? unknown() : duration(reign.gapMillis)),
-    cell('Cause', reign.cause))), CHANGES_SHOWN, 'older');
+  return folded('Changes of master', ['#Epoch', 'Master', 'From', '#Lasted', '#Gap before', 'Cause'], [...terms].reverse().map(term => h('tr', { 'data-key': `epoch-${term.epoch}` },
+    h('th', { scope: 'row', class: 'figure', 'data-label': 'Epoch' }, String(term.epoch)),
+    cell('Master', term.node),
+    cell('From', moment(term.begin, now)),
+    cell('Lasted', term.ongoing ? [duration(now - term.begin), h('span', { class: 'tag' }, 'now')] : duration(term.end - term.begin)),
+    cell('Gap before', term.gapMillis === null ? unknown() : duration(term.gapMillis)),
+    cell('Cause', term.cause))), CHANGES_SHOWN, 'older');
 }
 
 export function appointed(report, now) {
-  const order = report.appointed;
-  const what = order?.node ? `${order.node} was appointed` : order?.demoted ? `${order.demoted} shall not lead` : null;
-  return what ? ` ${what} by ${order.by} at ${moment(Date.parse(order.since), now)}.` : '';
+  const appointment = report.appointed;
+  const text = appointment?.node ? `${appointment.node} was appointed` : appointment?.demoted ? `${appointment.demoted} was demoted` : null;
+  return text ? ` ${text} by ${appointment.by} at ${moment(Date.parse(appointment.since), now)}.` : '';
 }
 
 // ---- Groups
 
-/** Those first that have no master, and then those whose masters changed last. */
+/** Renders the groups: first those without a master, then those with the most recent change. */
 export function groups({ groups: all, commands, now }) {
   const rank = group => [group.masterless ? 0 : 1, -newest(group).epoch];
   const sorted = all.map(group => ({ group, by: rank(group) })).sort((a, b) => a.by[0] - b.by[0] || a.by[1] - b.by[1]);
@@ -134,7 +134,7 @@ export function groups({ groups: all, commands, now }) {
   }), ROWS_SHOWN, 'more');
 }
 
-/** The master that was the last to get something. */
+/** Returns the master with the most recent assignment. */
 function newest(group) {
   return group.masters.reduce((last, master) => (master.epoch > last.epoch ? master : last), { epoch: 0 });
 }
@@ -143,11 +143,11 @@ function onlyMaster({ masters: [master] }) {
   return master ? [master.id, Object.keys(master.handingOver ?? {}).map(next => ` → ${next}`)] : badge('bad', 'NO MASTER');
 }
 
-/** A bar of who leads how much, with what is being handed over and what has no master. */
+/** Renders a bar of the partitions per master, including hand-overs and partitions without a master. */
 function shares({ partitions, masters, masterless }) {
   const parts = masters.flatMap(({ id, partitions: led, handingOver = {} }, i) => {
     const leaving = Object.values(handingOver).reduce((sum, some) => sum + some, 0);
-    return [{ kind: `share${i % 2}`, size: led - leaving, title: `${id} leads ${led}` },
+    return [{ kind: `share${i % 2}`, size: led - leaving, title: `${id} owns ${led}` },
       { kind: 'leaving', size: leaving, title: `${id} hands over ${leaving}` }];
   });
   parts.push({ kind: 'masterless', size: masterless?.partitions ?? 0, title: 'without a master' });
@@ -165,7 +165,7 @@ function shares({ partitions, masters, masterless }) {
   ];
 }
 
-/** Of one with keys, single partitions are moved with a command. */
+/** Omits Promote and Demote for a partitioned group, whose partitions are moved through the endpoint. */
 function groupActions({ name: group, partitions, masters, drained }) {
   return [
     partitions === 1 && button('promote', 'Promote', { group }),
@@ -175,7 +175,7 @@ function groupActions({ name: group, partitions, masters, drained }) {
   ];
 }
 
-/** Of which nodes an order for a group can speak. */
+/** Returns the ids of the nodes that a group command can target. */
 export function nodesFor(action, { masters, drained = [] }, members) {
   const led = masters.map(master => master.id);
   const able = members.filter(node => node.state === 'UP' && node.masterEligible && !drained.includes(node.id)).map(node => node.id);
@@ -186,16 +186,16 @@ function percent(part) {
   return `${(part * 100).toFixed(2)}%`;
 }
 
-/** What a node leads beside the cluster. */
+/** Renders the groups of which a node is master. */
 function ledGroups(leads = {}) {
   const all = Object.entries(leads);
-  return all.length > 0 && h('small', null, all.length > 3 ? `leads ${number(all.length)} groups`
-    : `leads ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`);
+  return all.length > 0 && h('small', null, all.length > 3 ? `master of ${number(all.length)} groups`
+    : `master of ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`);
 }
 
 // ---- Running
 
-/** All that runs, as far as heartbeats told, the longest first. */
+/** Returns the running tasks from the last heartbeats, longest first. */
 export function runningTasks(report) {
   return report.members
     .flatMap(node => (node.running ?? []).map(task => ({ ...task, node: node.id })))
@@ -205,7 +205,7 @@ export function runningTasks(report) {
 export function running({ report, seconds }) {
   const all = runningTasks(report);
   if (all.length === 0) {
-    return h('p', { class: 'empty' }, 'Nothing runs.');
+    return h('p', { class: 'empty' }, 'No task is running.');
   }
   const usual = new Map(report.tasks.map(task => [task.name, task.usualMillis ?? task.p50Millis]));
   return table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], all.slice(0, 15).map(task => {
@@ -215,13 +215,13 @@ export function running({ report, seconds }) {
       h('th', { scope: 'row' }, task.task, h('small', { class: 'id' }, task.taskId)),
       cell('Node', task.node),
       cell('For', duration(elapsed)),
-      cell('Usual time', ...(time ? against(elapsed, time) : [unknown('not known yet')])));
+      cell('Usual time', ...(time ? comparedToUsual(elapsed, time) : [unknown('not known yet')])));
   }));
 }
 
-/** Calls that no node takes. */
+/** Renders the calls that are waiting for an eligible node. */
 export function blocked({ report, seconds }) {
-  return report.blocked.length > 0 && folded('Calls that wait', ['Waiting for a node', '#Calls', '#For', 'Reason'], report.blocked.map(some =>
+  return report.blocked.length > 0 && folded('Waiting calls', ['Waiting for a node', '#Calls', '#For', 'Reason'], report.blocked.map(some =>
     h('tr', { 'data-key': `${some.node} ${some.task}` },
       h('th', { scope: 'row' }, some.task, h('small', null, `on ${some.node}`)),
       cell('Calls', number(some.calls)),
@@ -229,7 +229,7 @@ export function blocked({ report, seconds }) {
       cell('Reason', h('span', { class: 'failed' }, some.reason)))), ROWS_SHOWN, 'more');
 }
 
-function against(elapsed, usual) {
+function comparedToUsual(elapsed, usual) {
   const times = elapsed / usual;
   const slow = times > SLOW;
   return [meter(Math.min(1, times / SLOW), slow ? 'bad' : 'ok'),
@@ -241,7 +241,7 @@ function against(elapsed, usual) {
 export function tasksNote({ totals, members }) {
   const silent = members.filter(node => !node.totals).map(node => node.id);
   return `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on all nodes since their start`
-    + (silent.length > 0 ? ` · without ${silent.join(', ')}: no answer` : '');
+    + (silent.length > 0 ? ` · without ${silent.join(', ')}: no response` : '');
 }
 
 export function tasks({ report, rates }) {
@@ -288,15 +288,15 @@ function sparkline(points) {
 
 // ---- Durable tasks
 
-/** The states of tasks that are not over, or that somebody should look at. */
-export const TO_SEE_TO = 'PENDING,LEASED,RUNNING,RETRY_WAIT,FAILED,PARKED';
+/** The states of tasks that are unfinished or need an operator's attention. */
+export const OPEN_OR_FAILED = 'PENDING,LEASED,RUNNING,RETRY_WAIT,FAILED,PARKED';
 
 export function durable({ overview, filter, page, commands, now }) {
   const paged = page !== '';
   const states = Object.entries(overview.counts);
   const total = some => counted(Object.values(overview.byTask).flatMap(its => some.map(state => its[state] ?? 0)), overview.countCap);
   const chips = [
-    [TO_SEE_TO, 'open or failed', total(TO_SEE_TO.split(','))],
+    [OPEN_OR_FAILED, 'open or failed', total(OPEN_OR_FAILED.split(','))],
     ['', 'all', total(Object.keys(overview.counts))],
     ...states.filter(([state, count]) => count > 0 || filter === state).map(([state]) => [state, state, total([state])]),
   ];
@@ -306,7 +306,7 @@ export function durable({ overview, filter, page, commands, now }) {
     cell('Submitted', `${moment(Date.parse(task.submittedAt), now)} by ${task.submittedBy}`),
     cell('Node', task.node ?? unknown('none')),
     cell('Attempts', task.attempts > task.maxAttempts ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`),
-    cell('What it says', task.error ? h('span', { class: 'failed' }, task.error) : task.progress ?? unknown('nothing')),
+    cell('Message', task.error ? h('span', { class: 'failed' }, task.error) : task.progress ?? unknown('none')),
     commands && h('td', { class: 'actions', 'data-key': 'actions' }, taskActions(task))));
   return [
     byName(overview.byTask, overview.countCap),
@@ -315,7 +315,7 @@ export function durable({ overview, filter, page, commands, now }) {
     overview.failures.map(({ task }) => h('p', { class: 'held' }, h('b', null, task), ' has failed runs ', commands && button('dismiss', 'Dismiss all', { name: task }))),
     overview.paused.map(name => h('p', { class: 'held' }, h('b', null, name), ' is paused ', commands && button('resume', 'Resume', { name }))),
     rows.length === 0 ? h('p', { class: 'empty' }, 'None.')
-      : table('Durable tasks', ['Task', 'State', 'Submitted', 'Node', '#Attempts', 'What it says', commands && 'Commands'], rows),
+      : table('Durable tasks', ['Task', 'State', 'Submitted', 'Node', '#Attempts', 'Message', commands && 'Commands'], rows),
     (overview.next || paged) && h('p', { class: 'pages' },
       paged && h('button', { type: 'button', 'data-page': '' }, 'Newest'),
       overview.next && h('button', { type: 'button', 'data-page': overview.next }, 'Older')),
@@ -341,7 +341,7 @@ function byName(counts, cap) {
 
 export function durableNote(overview) {
   return [
-    overview.oldestDue && `the longest due waits for ${duration(isoMillis(overview.oldestDue) ?? 0)}`,
+    overview.oldestDue && `the oldest due task has waited for ${duration(isoMillis(overview.oldestDue) ?? 0)}`,
     ...overview.unrunnable.map(some => `${counted([some.waiting], overview.countCap)} × ${some.task} cannot be executed: ${some.why}`),
     overview.unreadable > 0 && `${plural(overview.unreadable, 'record', 'records')} could not be read`,
     overview.superseded > 0 && `${plural(overview.superseded, 'result', 'results')} came too late and were dropped`,
@@ -364,7 +364,7 @@ function taskActions(task) {
 // ---- Schedules
 
 export function schedules({ schedules: all = [], paused = [], commands, now }) {
-  return all.length === 0 ? null : table('Schedules', ['Schedule', 'When', 'Next', 'Last run', '#Took', '#Runs', 'What it says', commands && 'Commands'], all.map(schedule => {
+  return all.length === 0 ? null : table('Schedules', ['Schedule', 'When', 'Next', 'Last run', '#Took', '#Runs', 'Message', commands && 'Commands'], all.map(schedule => {
     const { task, id, last, totals } = schedule;
     const name = id ? `${task}, ${id}` : task;
     const began = last && Date.parse(last.startedAt);
@@ -372,14 +372,14 @@ export function schedules({ schedules: all = [], paused = [], commands, now }) {
     return h('tr', { 'data-key': name },
       h('th', { scope: 'row' }, task, id && h('small', { class: 'id' }, id)),
       cell('When', schedule.timings.map(timing).join(', '),
-        schedule.declared && h('small', null, `ordered; the application says ${schedule.declared.map(timing).join(', ')}`)),
+        schedule.declared && h('small', null, `overridden; the application declares ${schedule.declared.map(timing).join(', ')}`)),
       cell('Next', isPaused || schedule.paused ? badge('info', 'PAUSED') : schedule.state === 'PENDING' ? moment(Date.parse(schedule.dueAt), now) : badge(tone(schedule.state), schedule.state)),
       cell('Last run', last ? `${moment(began, now)} on ${last.node} ` : unknown('none yet'), last?.outcome && badge(tone(last.outcome), last.outcome)),
       cell('Took', last ? duration((last.endedAt ? Date.parse(last.endedAt) : now) - began) : unknown()),
       cell('Runs', number(totals.runs),
         totals.failed > 0 && h('small', { class: 'failed' }, `${number(totals.failed)} failed`),
         totals.missed > 0 && h('small', { class: 'failed' }, `${number(totals.missed)} missed, last from ${moment(Date.parse(totals.missedFrom), now)}`)),
-      cell('What it says', last?.error ? h('span', { class: 'failed' }, last.error) : unknown('nothing')),
+      cell('Message', last?.error ? h('span', { class: 'failed' }, last.error) : unknown('none')),
       commands && h('td', { class: 'actions', 'data-key': 'actions' },
         [['run', 'Run now'], isPaused || schedule.paused ? ['resume', 'Resume'] : ['pause', 'Pause'], ['change', 'Change'], schedule.declared && ['restore', 'Restore']]
           .filter(Boolean).map(([action, text]) => button(action, text, { task, schedule: action === 'resume' && isPaused ? '' : id, name }))));
@@ -394,12 +394,12 @@ function timing({ cron, zone, rate: period, delay }) {
 
 export function events(report, now) {
   const seen = report.events.map(event => ({ at: Date.parse(event.at), node: event.node, text: event.text, count: event.count, tone: event.kind }));
-  const ordered = report.actions.map(action => ({
+  const commands = report.actions.map(action => ({
     at: Date.parse(action.at), node: null, count: 1, tone: 'ORDER',
-    text: `${action.by} ordered ${action.kind.toLowerCase()} of ${action.node}${action.why ? ` (${action.why})` : ''}: ${action.result.toLowerCase().replace('_', ' ')}`
+    text: `${action.by} requested ${action.kind.toLowerCase()} of ${action.node}${action.why ? ` (${action.why})` : ''}: ${action.result.toLowerCase().replace('_', ' ')}`
       + (action.result === 'REFUSED' || action.result === 'FAILED' ? `, ${action.message}` : ''),
   }));
-  const all = [...seen, ...ordered].sort((a, b) => b.at - a.at);
+  const all = [...seen, ...commands].sort((a, b) => b.at - a.at);
   return all.length === 0 ? h('p', { class: 'empty' }, 'Nothing yet.') : h('ol', null, all.map(event =>
     h('li', { class: `event ${event.tone.toLowerCase()}` },
       h('time', { datetime: new Date(event.at).toISOString() }, moment(event.at, now)),
@@ -409,7 +409,7 @@ export function events(report, now) {
 
 // ---- Parts
 
-/** A table whose first rows are enough at first. */
+/** Renders a table whose rows beyond the first ones are collapsed. */
 function folded(caption, columns, rows, most, others) {
   return [
     table(caption, columns, rows.slice(0, most)),
@@ -429,9 +429,9 @@ function table(caption, columns, rows) {
     h('tbody', null, rows));
 }
 
-/** On a telephone these take a line of their own. */
-const LONG = new Set(['Reason', 'Cause', 'Masters', 'What it says', 'Submitted']);
-const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Nobody before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took']);
+/** On a phone, these columns get their own line. */
+const LONG = new Set(['Reason', 'Cause', 'Masters', 'Message', 'Submitted']);
+const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Gap before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took']);
 
 function cell(label, ...content) {
   return h('td', { 'data-label': label, class: FIGURES.has(label) ? 'figure' : LONG.has(label) ? 'long' : null }, h('div', null, content));
