@@ -741,7 +741,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(won.stream().flatMap(List::stream).filter(Boolean::booleanValue))
                 .hasSize(40);
         assertThat(newest.find(kept.stream().map(TaskRecord::id).toList())).allMatch(task -> task.version() == 2);
-        assertThat(output).doesNotContain("in favour of another");
+        assertThat(output).doesNotContain("rolled back a transaction of the task store");
     }
 
     @Test
@@ -779,7 +779,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         });
         assertThat(newest.counts().byState()).containsEntry(TaskState.SUCCEEDED, (long) nodes * perNode);
         assertThat(newest.workers()).hasSize(nodes);
-        assertThat(output).doesNotContain("in favour of another");
+        assertThat(output).doesNotContain("rolled back a transaction of the task store");
     }
 
     @Test
