@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * master. If the lock stays held, the fence is <em>blocked</em>. The waiters of a blocked fence are cancelled and new
  * callers are rejected, because each of them occupies a connection of the application's pool.
  *
- * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The monitor of this object
+ * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The lock of this object
  * guards all state, and is never held during a database call. The threads exist only while writers wait or a fence is
  * blocked.
  */
@@ -68,7 +68,7 @@ final class FenceMonitor {
 
     /** One thread ticks while the other inspects. */
     private final ScheduledThreadPoolExecutor threads =
-            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-monitor", work));
+            new GuardedScheduler(2, work -> EngineThreads.create("ha-fence-watch", work));
 
     private boolean ticking;
     private boolean inspecting;
