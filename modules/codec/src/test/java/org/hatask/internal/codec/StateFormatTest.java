@@ -17,13 +17,13 @@ class StateFormatTest {
 
     @ParameterizedTest
     @MethodSource("values")
-    void whatIsDeclaredAsItselfArrivesAsItWas(Object value) throws Exception {
+    void aValueDeclaredWithItsOwnClassIsCopiedUnchanged(Object value) throws Exception {
         assertArrives(value.getClass(), value);
     }
 
     @ParameterizedTest
     @MethodSource("values")
-    void whatIsDeclaredAsAnythingArrivesAsItWas(Object value) throws Exception {
+    void aValueDeclaredAsObjectIsCopiedUnchanged(Object value) throws Exception {
         assertArrives(Object.class, value);
     }
 

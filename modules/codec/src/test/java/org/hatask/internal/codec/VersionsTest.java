@@ -67,13 +67,13 @@ class VersionsTest {
     }
 
     @Test
-    void whatOnlyTheOtherVersionHasIsLeftOut() throws Exception {
+    void aFieldThatOnlyTheWriterHasIsSkipped() throws Exception {
         assertThat(read(new NewPet(), OldPet.class)).usingRecursiveComparison().isEqualTo(new OldPet());
         assertThat(read(new NewPoint(1, 2, "a"), OldPoint.class)).isEqualTo(new OldPoint(1));
     }
 
     @Test
-    void whatTheOtherVersionDidNotHaveIsEmpty() throws Exception {
+    void aFieldThatTheWriterLacksGetsItsDefaultValue() throws Exception {
         assertThat((NewPet) read(new OldPet(), NewPet.class)).satisfies(pet -> {
             assertThat(pet.name).isEqualTo("Rex");
             assertThat(pet.age).isZero();
@@ -82,7 +82,7 @@ class VersionsTest {
     }
 
     @Test
-    void whatStandsInAFieldThatIsNotHereIsStillFoundByOthers() throws Exception {
+    void aReferenceIntoASkippedFieldIsResolved() throws Exception {
         NewOwner owner = new NewOwner();
         owner.favourite = new NewPet();
         NewPet second = new NewPet();
@@ -101,7 +101,7 @@ class VersionsTest {
     }
 
     @Test
-    void aConstantThatIsNotHereIsToldClearly() throws Exception {
+    void anUnknownEnumConstantIsReportedClearly() throws Exception {
         assertThat(read(NewSide.BUY, OldSide.class)).isEqualTo(OldSide.BUY);
         assertThatExceptionOfType(ValueCodecException.class)
                 .isThrownBy(() -> read(NewSide.SELL, OldSide.class))

@@ -60,7 +60,7 @@ class IdleCostTest {
     @Execution(ExecutionMode.CONCURRENT)
     @ParameterizedTest
     @CsvSource({"2, 12", "3, 18", "30, 90"})
-    void aQuietClusterAsksLittle(int nodes, int mostPerSecond) throws Exception {
+    void anIdleClusterRunsFewStatements(int nodes, int mostPerSecond) throws Exception {
         String table = "ha_idle_" + nodes;
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(new InterceptedDataSource(server.dataSource(""), statements::incrementAndGet));

@@ -187,7 +187,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     @Test
-    void tablesThatAreNotWhatTheyMustBeAreToldWithTheirScript() {
+    void invalidTablesAreReportedWithTheirScript() {
         jdbc.execute("CREATE TABLE other (name INTEGER)");
         try {
             assertThatExceptionOfType(CoordinationTablesException.class)

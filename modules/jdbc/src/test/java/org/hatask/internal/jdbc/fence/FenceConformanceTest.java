@@ -105,7 +105,7 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void whoCatchesTheRefusalCannotCommitAllTheSame() {
+    void catchingTheRejectionDoesNotAllowTheCommit() {
         write(fence, 5);
         assertThatExceptionOfType(StaleEpochException.class)
                 .isThrownBy(() -> transaction.executeWithoutResult(status -> {
@@ -119,7 +119,7 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void whoPassesWhenHeIsElectedShutsFormerMastersOutBeforeHeHasWrittenAnything() {
+    void passingOnElectionRejectsFormerMastersBeforeTheFirstWrite() {
         write(fence, 4);
         transaction.executeWithoutResult(status -> newNode().pass("desk", 5));
 
@@ -327,7 +327,7 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void aMissingTableIsToldWithTheStatementThatCreatesIt() {
+    void aMissingTableIsReportedWithItsCreateStatement() {
         jdbc.execute("DROP TABLE ha_fence");
         assertThatExceptionOfType(FenceTableException.class)
                 .isThrownBy(() -> write(newNode(), 1))
@@ -374,7 +374,7 @@ abstract class FenceConformanceTest {
                 Connection.TRANSACTION_REPEATABLE_READ,
                 Connection.TRANSACTION_SERIALIZABLE
             })
-    void whoPassesFirstOfAllReadsWhatTheOneBeforeHasWrittenAtEveryIsolation(int isolation) throws Exception {
+    void passingBeforeAnyReadShowsThePreviousWritersDataAtEveryIsolation(int isolation) throws Exception {
         write(fence, 1);
         transaction.setIsolationLevel(isolation);
         Writer before = new Writer(fence, 1).start();
@@ -411,7 +411,7 @@ abstract class FenceConformanceTest {
                 Connection.TRANSACTION_REPEATABLE_READ,
                 Connection.TRANSACTION_SERIALIZABLE
             })
-    void whatAReadBeforeTheFenceDoesToOneAfterIt(int isolation) {
+    void aReadBeforeTheFenceAffectsLaterReadsAsDocumented(int isolation) {
         if (readsLock(isolation)) {
             return; // Nobody can write meanwhile.
         }

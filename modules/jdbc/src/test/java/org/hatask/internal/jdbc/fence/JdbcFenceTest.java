@@ -68,7 +68,7 @@ class JdbcFenceTest {
 
     /** The node may remain the master of all other partitions. */
     @Test
-    void whoWasMasterOfAKeyBeforeCannotWriteForItAnyMore() throws Exception {
+    void aFormerMasterOfAKeyCannotWriteForThatKey() throws Exception {
         Context former = new Context(OptionalLong.of(1_000_001), true, "accounts/17");
         Context otherKey = new Context(OptionalLong.of(1_000_001), true, "accounts/18");
         callWith(former, fence);

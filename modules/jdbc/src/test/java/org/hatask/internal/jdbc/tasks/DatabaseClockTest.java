@@ -29,7 +29,7 @@ class DatabaseClockTest {
     }
 
     @Test
-    void theDatabaseIsAskedOnceInAWhile() {
+    void theDatabaseClockIsReadPeriodically() {
         assertThat(clock.now()).isEqualTo(Instant.ofEpochMilli(1_000_000));
         pass(999);
         assertThat(clock.now()).isEqualTo(Instant.ofEpochMilli(1_000_999));

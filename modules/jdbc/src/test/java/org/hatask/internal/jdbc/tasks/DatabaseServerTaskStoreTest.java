@@ -43,7 +43,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     }
 
     @Test
-    void aServerThatHangsKeepsNobodyForEver() throws Exception {
+    void anUnresponsiveServerBlocksNoCallerForever() throws Exception {
         JdbcTaskStore hasty = open(pool, settings(Duration.ofSeconds(1)));
         TaskRecord task = submit(task("mail").build(newest));
         awaitFound(hasty, task);
@@ -108,7 +108,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     }
 
     @Test
-    void aSubmissionWhoseAnswerIsLostWithTheConnectionSaysThatNobodyKnows() throws Exception {
+    void aSubmissionWhoseResponseIsLostReportsAnUnknownOutcome() throws Exception {
         TaskRecord plain = task("mail").build(newest);
         TaskRecord keyed = task("mail").key("k").build(newest);
         try (DatabaseProxy relay = new DatabaseProxy(server);

@@ -58,7 +58,7 @@ class GroupCommitTest {
     }
 
     @Test
-    void whatWaitsIsWrittenTogetherAlsoWhenOneIsInterrupted() throws Exception {
+    void waitingSubmissionsShareACommitEvenIfOneIsInterrupted() throws Exception {
         Future<TaskRecord> a = submit("a");
         Future<TaskRecord> b = submit("b");
         submitters.get(submitters.size() - 2).interrupt();
@@ -82,7 +82,7 @@ class GroupCommitTest {
     }
 
     @Test
-    void whatMayHaveBeenWrittenIsNotWrittenAgain() {
+    void aGroupWithAnUnknownOutcomeIsNotWrittenAgain() {
         List<Future<TaskRecord>> both = List.of(submit("unanswered"), submit("other"));
 
         answers.complete(null);
@@ -92,7 +92,7 @@ class GroupCommitTest {
     }
 
     @Test
-    void whoGetsNoWriterWritesWhatWaitsAndLeavesNothingBehind() throws Exception {
+    void withoutAWriterThreadTheSubmitterWritesAllWaitingTasks() throws Exception {
         Future<TaskRecord> a = submit("a");
         outOfThreads = true;
         Future<TaskRecord> b = submit("b");

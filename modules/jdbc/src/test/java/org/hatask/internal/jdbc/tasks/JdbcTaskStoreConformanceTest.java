@@ -348,7 +348,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     /** Otherwise a long application transaction would block the workers from the rows of its tasks. */
     @Test
-    void whatElseIsDoneInATransactionIsNoPartOfIt() throws Exception {
+    void otherOperationsDoNotJoinTheTransaction() throws Exception {
         register("w.1");
         TaskRecord task = submit(task("mail").build(newest));
         transaction.executeWithoutResult(status -> {
@@ -395,7 +395,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whoSubmitsAKeyWhileAnotherTransactionDoesGetsWhatBecomesOfThat(boolean committed) throws Exception {
+    void aConcurrentSubmissionOfAKeyFollowsTheOutcomeOfTheFirstTransaction(boolean committed) throws Exception {
         TaskRecord first = task("mail").key("k").build(newest);
         TaskRecord second = task("mail").key("k").build(newest);
         CountDownLatch end = new CountDownLatch(1);
@@ -439,7 +439,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void whatIsTooLargeLeavesTheTransactionAlone() {
+    void anOversizedSubmissionDoesNotAffectTheTransaction() {
         transaction.executeWithoutResult(status -> {
             jdbc.update("INSERT INTO application VALUES (1)");
             TaskRecord large =
@@ -506,7 +506,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void theTimeIsThatOfTheWorldWhateverTheTimeZones() {
+    void theTimeDoesNotDependOnTimeZones() {
         TimeZone usual = TimeZone.getDefault();
         try {
             TimeZone.setDefault(TimeZone.getTimeZone("Pacific/Honolulu"));
@@ -543,7 +543,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     // History
 
     @Test
-    void whatHasEndedIsMovedToTheHistoryAndSeenThere() {
+    void finishedTasksMoveToTheHistoryAndAreFoundThere() {
         TaskRecord open = submit(task("mail").key("open").build(newest));
         TaskRecord done =
                 change(Transitions.cancel(submit(task("mail").key("done").build(newest)), newest.now()));
@@ -596,7 +596,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void whatIsGivenOutForTheFirstTimeHasBegun() {
+    void theFirstClaimStartsTheTask() {
         register("w.1");
         TaskRecord task = submit(task("mail").build(newest));
         TaskRecord claimed = newest.claim(request("w.1", ALL, 10)).get(0);
@@ -624,7 +624,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void whatIsMovedIsNeverMissingAndItsKeyNeverFree() throws Exception {
+    void aTaskAndItsKeyStayVisibleWhileTheTaskMoves() throws Exception {
         int rounds = 60;
         AtomicBoolean over = new AtomicBoolean();
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -672,7 +672,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     // Many nodes
 
     @Test
-    void nobodyWaitsForTasksThatAnotherIsTaking() {
+    void aClaimDoesNotWaitForTasksThatAnotherNodeIsClaiming() {
         register("w.1");
         List<String> ids = IntStream.range(0, 4)
                 .mapToObj(i -> submit(task("mail")
@@ -691,7 +691,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     /** Small tables are the hard case, because a database tends to scan them fully and wait at every locked row. */
     @Test
-    void nobodyWaitsForWhatIsNotItsOwn() {
+    void statementsDoNotWaitForLocksOnUnrelatedRows() {
         register("w.1");
         TaskRecord first = submit(task("mail").key("first").build(newest));
         List<TaskRecord> others = newest.submit(IntStream.range(0, 8)
@@ -783,7 +783,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void whatIsClaimedWhileItsWorkerIsReleasedIsAbandoned() throws Exception {
+    void aTaskClaimedWhileItsWorkerIsReleasedIsAbandoned() throws Exception {
         int tasks = 60;
         newest.submit(IntStream.range(0, tasks)
                 .mapToObj(i -> task("mail").build(newest))
@@ -850,7 +850,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void recordsThatCannotBeReadTakeNobodysPlaceOnAPage() {
+    void corruptRowsDoNotShortenAPage() {
         List<TaskRecord> tasks = newest.submit(IntStream.range(0, 6)
                 .mapToObj(
                         i -> task("mail").at(newest.now().minusSeconds(60 - i)).build(newest))

@@ -130,7 +130,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
-    void allWhoShareACommitInWhichTheConnectionIsKilledAreToldThatNobodyKnows() {
+    void aKilledConnectionGivesAllSubmittersOfAGroupAnUnknownOutcome() {
         jdbc.execute("CREATE OR REPLACE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
                 + " 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NULL; END'");
         jdbc.execute("CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON ha_task INITIALLY DEFERRED"
@@ -144,7 +144,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
-    void allWhoShareACommitWhoseAnswerIsLostAreToldThatNobodyKnows() {
+    void aLostResponseGivesAllSubmittersOfAGroupAnUnknownOutcome() {
         List<TaskRecord> group =
                 List.of(task("mail").build(newest), task("mail").build(newest));
         try (DatabaseProxy relay = new DatabaseProxy(server);

@@ -31,7 +31,7 @@ class SqlErrorsTest {
         "42P01, 0", // a table is missing, in a migration perhaps
         "42501, 0" // a privilege was revoked
     })
-    void whatMayBeOtherwiseInAMomentIsTriedAgain(String state, int code) {
+    void temporaryErrorsAreRetryable(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining("ledger");
@@ -39,7 +39,7 @@ class SqlErrorsTest {
 
     @ParameterizedTest
     @CsvSource({"40P01, deadlock detected", "25P02, current transaction is aborted"})
-    void ofWhatWasRolledBackItIsKnownThatNothingWasDone(String state, String message) {
+    void aRollbackIsReportedAsHavingNoEffect(String state, String message) {
         assertThat(errors.translate(new SQLException(message, state), Database.POSTGRESQL))
                 .isInstanceOf(StoreUnavailableException.class)
                 .hasMessageContaining(message)
@@ -54,14 +54,14 @@ class SqlErrorsTest {
                 "Packet for query is too large (70 > 64). You can change this value on the server by setting the"
                         + " 'max_allowed_packet' variable."
             })
-    void whatIsTooLargeForAPacketIsToBlame(String message) {
+    void anOversizedPacketIsAPermanentError(String message) {
         assertThat(errors.translate(new SQLException(message, "HZ000"), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class);
     }
 
     @ParameterizedTest
     @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062"})
-    void whatTheDatabaseCannotKeepIsToBlame(String state, int code) {
+    void rejectedValuesAreAPermanentError(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("ledger");
