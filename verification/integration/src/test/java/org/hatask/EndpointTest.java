@@ -169,7 +169,7 @@ class EndpointTest {
                 assertThat(node.path("score").asDouble()).isPositive();
                 assertThat(node.path("excluded").isNull()).isTrue();
             } else {
-                assertThat(node.path("excluded").asText()).contains("it is the master");
+                assertThat(node.path("excluded").asText()).contains("the node is the master");
             }
         });
         JsonNode decision = quote.path("decisions").get(0);

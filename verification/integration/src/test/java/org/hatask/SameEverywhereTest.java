@@ -158,7 +158,7 @@ class SameEverywhereTest {
 
         assertThat(errors).allSatisfy(error -> assertThat(error.join())
                 .isInstanceOf(TaskTimeoutException.class)
-                .hasMessageContaining("no answer within 3s"));
+                .hasMessageContaining("no response within 3s"));
     }
 
     @Test

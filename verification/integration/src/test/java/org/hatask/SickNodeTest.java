@@ -241,7 +241,7 @@ class SickNodeTest {
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()
                 .withCauseInstanceOf(TaskTimeoutException.class)
-                .withMessageContaining("no answer within");
+                .withMessageContaining("no response within");
 
         ended.countDown();
         Desk.STUCK.remove(stuckNode);

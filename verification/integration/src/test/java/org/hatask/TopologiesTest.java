@@ -202,7 +202,7 @@ class TopologiesTest {
             long begin = System.nanoTime();
             assertThatExceptionOfType(NoMasterException.class)
                     .isThrownBy(() -> desk(nodes, "n1").any())
-                    .withMessageContaining("n2 of epoch 1 is gone since 20")
+                    .withMessageContaining("n2 of epoch 1 has been missing since 20")
                     .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
             assertThat(Duration.ofNanos(System.nanoTime() - begin))
                     .as("at once, not after the time of an election")

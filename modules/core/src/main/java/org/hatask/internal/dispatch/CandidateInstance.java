@@ -6,8 +6,8 @@ import org.hatask.internal.cluster.Node;
 import org.springframework.cloud.client.ServiceInstance;
 
 /**
- * A node as Spring Cloud LoadBalancer sees it. Two are the same when they are the same process, so that nothing a strategy
- * remembers of a node outlives its restart or is lost by a change of its record.
+ * Presents a node to Spring Cloud LoadBalancer. Two instances are equal if they have the same incarnation. A strategy's
+ * state for a node therefore survives a change of the node's record, but not a restart.
  */
 public final class CandidateInstance implements ServiceInstance {
 
@@ -17,7 +17,6 @@ public final class CandidateInstance implements ServiceInstance {
         this.node = node;
     }
 
-    /** The node behind it. */
     public Node node() {
         return node;
     }
@@ -52,7 +51,7 @@ public final class CandidateInstance implements ServiceInstance {
         return node.uri();
     }
 
-    /** {@code weight}, and {@code zone} where the node has one. */
+    /** Returns the entry {@code weight}, and {@code zone} if the node has a zone. */
     @Override
     public Map<String, String> getMetadata() {
         String weight = Integer.toString(node.weight());

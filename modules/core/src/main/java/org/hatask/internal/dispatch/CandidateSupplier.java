@@ -7,7 +7,7 @@ import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import reactor.core.publisher.Flux;
 
-/** Gives a strategy of Spring Cloud LoadBalancer the candidates that its request carries. */
+/** Supplies a Spring Cloud LoadBalancer strategy with the candidates that the request contains. */
 public final class CandidateSupplier implements ServiceInstanceListSupplier {
 
     @Override
@@ -15,7 +15,7 @@ public final class CandidateSupplier implements ServiceInstanceListSupplier {
         return LoadBalancerNodeChooser.SERVICE_ID;
     }
 
-    /** Without a request nobody is a candidate. */
+    /** Returns no candidates, because only a request contains them. */
     @Override
     public Flux<List<ServiceInstance>> get() {
         return Flux.just(List.of());

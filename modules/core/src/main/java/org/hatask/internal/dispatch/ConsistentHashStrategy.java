@@ -5,9 +5,11 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The same node for the same key: {@linkplain Rendezvous rendezvous hashing}, with weights after Schindelhauer and
- * Schomaker. When a node is lost exactly its keys move, and each of them to its own second choice; a node that comes back under its id, in
- * whatever incarnation, finds its keys again. All nodes of a cluster compute the same, so nothing here may depend on the JVM: {@link StrictMath}.
+ * Chooses the same node for the same key, by {@linkplain Rendezvous rendezvous hashing} with weights (Schindelhauer and
+ * Schomaker). When a node is lost, only its keys move, each to its second choice. A node that restarts with the same id
+ * gets its keys back.
+ *
+ * <p>All nodes must compute the same scores on any JVM, so this class uses {@link StrictMath}.
  */
 final class ConsistentHashStrategy implements Strategy {
 
@@ -15,12 +17,12 @@ final class ConsistentHashStrategy implements Strategy {
     public Node choose(String task, @Nullable String key, List<Node> candidates) {
         long hash = Rendezvous.hash(key == null ? "" : key);
         Node highest = candidates.get(0);
-        double most = Double.NEGATIVE_INFINITY;
+        double highestScore = Double.NEGATIVE_INFINITY;
         for (Node node : candidates) {
             double score = score(hash, node);
-            // Candidates are ordered by id, so even a tie ends the same everywhere.
-            if (score > most) {
-                most = score;
+            // Candidates are ordered by id, so all nodes break a tie in the same way.
+            if (score > highestScore) {
+                highestScore = score;
                 highest = node;
             }
         }
@@ -38,11 +40,11 @@ final class ConsistentHashStrategy implements Strategy {
         if (key == null) {
             Scores shares = Scores.shares(
                     candidates.stream().map(node -> (double) node.weight()).toList());
-            return new Scores("share of the keys; add ?key=… to see where one goes", shares.values());
+            return new Scores("share of the keys; add ?key=… to see which node gets a key", shares.values());
         }
         long hash = Rendezvous.hash(key);
         return new Scores(
-                "the highest has the key",
+                "hash of key and node; the node with the highest score gets the key",
                 candidates.stream().map(node -> score(hash, node)).toList());
     }
 }

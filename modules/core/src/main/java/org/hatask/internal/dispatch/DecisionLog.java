@@ -9,7 +9,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** The last choices of a node for one task, for operators. A choice costs one small object. Thread-safe, without locks. */
+/** Keeps the most recent node choices for one task, for the explain endpoint. Thread-safe and lock-free. */
 final class DecisionLog {
 
     static final int KEPT = 20;
@@ -17,7 +17,7 @@ final class DecisionLog {
     private final AtomicReferenceArray<@Nullable LoggedDecision> last = new AtomicReferenceArray<>(KEPT);
     private final AtomicInteger next = new AtomicInteger();
 
-    /** One choice. Its outcome is written by the call's own thread; neither arguments nor results are kept. */
+    /** One choice of a node. The thread of the call sets the outcome. Arguments and results are not kept. */
     static final class LoggedDecision {
 
         final long atNanos;
@@ -39,7 +39,7 @@ final class DecisionLog {
             outcome = describe(result);
         }
 
-        /** What became of the attempt; null while it is under way. */
+        /** Returns a description of the outcome, or null while the attempt is running. */
         @Nullable
         String outcome() {
             return outcome;
@@ -52,7 +52,6 @@ final class DecisionLog {
         return decision;
     }
 
-    /** The newest first. */
     List<LoggedDecision> newestFirst() {
         List<LoggedDecision> decisions = new ArrayList<>(KEPT);
         for (int i = 0; i < KEPT; i++) {

@@ -35,8 +35,9 @@ import org.hatask.internal.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what an {@link Execution} decides. The caller of a method that returns its value blocks meanwhile; a call of a method that returns
- * a future holds no thread. The method itself always runs on a thread of an executor, on this node or another. Thread-safe.
+ * Performs the steps that an {@link Execution} decides on. The caller of a synchronous task blocks meanwhile. A call of
+ * a task that returns a future holds no thread. The task's method always runs on a thread of a {@link TaskExecutor}, on
+ * this node or on another. Thread-safe.
  */
 public final class Dispatcher implements AutoCloseable {
 
@@ -57,18 +58,18 @@ public final class Dispatcher implements AutoCloseable {
     /** Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for. */
     private volatile AtomicInteger openCalls = new AtomicInteger();
 
-    /** What is kept of a task: by name, in one place, so that a call looks it up once. */
+    /** The state that all calls of one task share. One record holds all parts, so that a call needs only one lookup. */
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
 
     /**
-     * @param fitness which nodes are fit for work
-     * @param operated whether the operator alone decides who is master, so that none comes by itself
-     * @param loads is told what this node has in flight on others
-     * @param budget pays for what is executed again
-     * @param electionWait how long a call waits for a node that can take it
-     * @param callbacks where calls that hold no thread go on, and where what depends on their futures runs
-     * @param observer told of every call
-     * @param byValue hands over what is executed on this node
+     * @param fitness tracks which nodes are healthy
+     * @param manualPromotion whether only an operator appoints the master, so that there are no elections
+     * @param loads counts this node's attempts on other nodes
+     * @param budget limits the number of retries
+     * @param electionWait how long a call waits for a node that can accept the call
+     * @param callbacks runs the later steps of asynchronous calls, and the callbacks on their futures
+     * @param observer is notified of every call
+     * @param byValue copies the arguments and results of local attempts
      */
     public Dispatcher(
             ClusterState cluster,
@@ -76,7 +77,7 @@ public final class Dispatcher implements AutoCloseable {
             TaskTransport transport,
             NodeChooser chooser,
             NodeHealthGate fitness,
-            boolean operated,
+            boolean manualPromotion,
             NodeLoads loads,
             RetryBudget budget,
             Duration electionWait,
@@ -103,7 +104,7 @@ public final class Dispatcher implements AutoCloseable {
                 cluster::view,
                 chooser,
                 fitness,
-                operated ? MasterWaitPolicy.manual(gone) : MasterWaitPolicy.ELECTED,
+                manualPromotion ? MasterWaitPolicy.manual(gone) : MasterWaitPolicy.ELECTED,
                 stopped::isDone,
                 electionWait,
                 () -> lastStop,
@@ -113,18 +114,18 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Executes the task somewhere and returns what it returns.
+     * Executes the task on a suitable node, and returns the result.
      *
-     * @throws Throwable what the method throws, or a {@link org.hatask.HaException}
+     * @throws Throwable the exception of the task's method, or an {@link org.hatask.HaException}
      */
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
         int depth = checkedDepth(task);
-        ValueCopier.ArgumentSnapshot written = copier.snapshot(task, arguments);
-        TaskCallState memory = stateOf(task);
-        Execution execution = newExecution(task, memory, arguments, depth);
+        ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
+        TaskCallState state = stateOf(task);
+        Execution execution = newExecution(task, state, arguments, depth);
         Runnable finished = register();
         try {
-            return call(execution, task, memory, written);
+            return call(execution, task, state, snapshot);
         } finally {
             finished.run();
             execution.abandon();
@@ -142,7 +143,7 @@ public final class Dispatcher implements AutoCloseable {
         };
     }
 
-    /** Blocks until the calls that this node has made so far have finished, or the time is over. */
+    /** Blocks until the calls that this node has made so far have finished, or until {@code atMost} has passed. */
     public void awaitCalls(Duration atMost) {
         AtomicInteger counter = openCalls;
         openCalls = new AtomicInteger();
@@ -156,8 +157,8 @@ public final class Dispatcher implements AutoCloseable {
         int depth = Nesting.depthOfNextCall();
         if (depth > Nesting.MAX_DEPTH) {
             throw new TaskRejectedException(
-                    "Task " + task + " was not executed: calls of tasks are nested more than " + Nesting.MAX_DEPTH
-                            + " deep. End the recursion earlier, or use a loop or a durable task.",
+                    "Task " + task + " was not executed: task calls are nested more than " + Nesting.MAX_DEPTH
+                            + " levels deep. End the recursion earlier, or use a loop or a durable task.",
                     task.name(),
                     null);
         }
@@ -165,24 +166,26 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private @Nullable Object call(
-            Execution execution, TaskDefinition task, TaskCallState memory, ValueCopier.ArgumentSnapshot arguments)
+            Execution execution, TaskDefinition task, TaskCallState state, ValueCopier.ArgumentSnapshot arguments)
             throws Throwable {
         while (true) {
             Step step = execution.next();
-            if (step instanceof Step.SendAttempt tried) {
-                CompletableFuture<Outcome> pending = start(tried, arguments);
+            if (step instanceof Step.SendAttempt send) {
+                CompletableFuture<Outcome> pending = start(send, arguments);
                 execution.onOutcome(
-                        tried.node(), normalize(tried.node(), tried.attempt(), await(tried.attempt(), pending)));
-            } else if (step instanceof Step.QueryOutcome ask) {
-                CompletableFuture<Outcome> pending = transport.queryOutcome(ask.node(), ask.attempt(), ask.callId());
-                execution.onOutcome(ask.node(), normalize(ask.node(), ask.attempt(), await(ask.attempt(), pending)));
+                        send.node(), normalize(send.node(), send.attempt(), await(send.attempt(), pending)));
+            } else if (step instanceof Step.QueryOutcome query) {
+                CompletableFuture<Outcome> pending =
+                        transport.queryOutcome(query.node(), query.attempt(), query.callId());
+                execution.onOutcome(
+                        query.node(), normalize(query.node(), query.attempt(), await(query.attempt(), pending)));
             } else if (step instanceof Step.Wait wait) {
                 await(task, wait);
             } else if (step instanceof Step.Return finished) {
-                record(memory, false, execution);
+                record(state, false, execution);
                 return finished.value();
             } else if (step instanceof Step.Throw failed) {
-                record(memory, true, execution);
+                record(state, true, execution);
                 throw failed.error();
             }
         }
@@ -208,7 +211,7 @@ public final class Dispatcher implements AutoCloseable {
         }
     }
 
-    /** What the caller gets to see of an outcome: the same whether it comes from this node or from another. */
+    /** Converts an outcome to the form that the caller sees, which is the same for local and remote attempts. */
     private Outcome normalize(Node node, Attempt attempt, Outcome outcome) {
         if (!isSelf(node)) {
             return outcome.decode();
@@ -220,15 +223,16 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static Outcome.Unknown timeoutOutcome(Attempt attempt) {
-        return new Outcome.Unknown("no answer within " + attempt.task().timeoutText(), true);
+        return new Outcome.Unknown("no response within " + attempt.task().timeoutText(), true);
     }
 
     private void await(TaskDefinition task, Step.Wait wait) {
         if (cluster.isStartupThread()) {
             throw new TaskRejectedException(
-                    "Task " + task + " was not executed: it was called while the application starts, by the"
-                            + " thread that starts it, as from @PostConstruct. The node joins its cluster at the end of the start, so the"
-                            + " call would wait for itself. Call it from an ApplicationRunner or an @EventListener of"
+                    "Task " + task
+                            + " was not executed: the thread that starts the application called the task, for example from"
+                            + " @PostConstruct. The node joins the cluster only at the end of startup, so the call would"
+                            + " block startup. Call the task from an ApplicationRunner or from an @EventListener for"
                             + " ApplicationReadyEvent.",
                     task.name(),
                     null);
@@ -237,59 +241,62 @@ public final class Dispatcher implements AutoCloseable {
             wakeUp(stateOf(task), wait).get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CancellationException(
-                    "The caller of task " + task + " was interrupted while it waited for a node");
+            throw new CancellationException("The caller of task " + task + " was interrupted while waiting for a node");
         } catch (ExecutionException e) {
-            throw new IllegalStateException("A wait never fails", e);
+            throw new IllegalStateException("Waiting for a node failed unexpectedly", e);
         }
     }
 
     /**
-     * Completes when the wait is over. The timer is one of the three so that it always completes: only then does it leave
-     * nothing behind on the other two, which may live long.
+     * Returns a future that completes when the wait is over. The timer is one of the inputs, so the future always
+     * completes. Only a completed future removes its callbacks from the other two inputs, which may live for a long
+     * time.
      */
-    private CompletableFuture<?> wakeUp(TaskCallState memory, Step.Wait wait) {
+    private CompletableFuture<?> wakeUp(TaskCallState state, Step.Wait wait) {
         CompletableFuture<Void> timer = new CompletableFuture<Void>()
                 .completeOnTimeout(null, wait.atMost().toNanos(), TimeUnit.NANOSECONDS);
-        CompletableFuture<?> woken = CompletableFuture.anyOf(wait.wake(), stopped, timer);
+        CompletableFuture<?> wakeUp = CompletableFuture.anyOf(wait.wake(), stopped, timer);
         if (wait.obstacle() != null) {
-            memory.statistics().recordBlocked(wait.obstacle(), woken);
+            state.statistics().recordBlocked(wait.obstacle(), wakeUp);
         }
-        return woken;
+        return wakeUp;
     }
 
     /** Starts a call of a method that returns a future, without blocking. Cancelling the future stops the attempt. */
     public CompletableFuture<@Nullable Object> callAsync(TaskDefinition task, @Nullable Object[] arguments) {
         int depth;
-        ValueCopier.ArgumentSnapshot written;
+        ValueCopier.ArgumentSnapshot snapshot;
         try {
             depth = checkedDepth(task);
-            written = copier.snapshot(task, arguments);
+            snapshot = copier.snapshot(task, arguments);
         } catch (TaskArgumentException | TaskRejectedException e) {
             return CompletableFuture.failedFuture(e);
         }
-        TaskCallState memory = stateOf(task);
-        AsyncCall call = new AsyncCall(memory, written, newExecution(task, memory, arguments, depth), depth);
+        TaskCallState state = stateOf(task);
+        AsyncCall call = new AsyncCall(state, snapshot, newExecution(task, state, arguments, depth), depth);
         Runnable finished = register();
         call.result.whenComplete((value, error) -> finished.run());
         call.advance();
         return call.result;
     }
 
-    /** A call that holds no thread. Its steps follow each other, so only one thread is in it at a time. */
+    /**
+     * A call that holds no thread while waiting. The steps run in sequence, so only one thread uses this object at a
+     * time.
+     */
     private final class AsyncCall {
 
-        private final TaskCallState memory;
+        private final TaskCallState state;
         private final ValueCopier.ArgumentSnapshot arguments;
         private final Execution execution;
         private final int depth;
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
-        /** What is under way for it, to be cancelled with it. */
+        /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> inFlight;
 
-        AsyncCall(TaskCallState memory, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
-            this.memory = memory;
+        AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
+            this.state = state;
             this.arguments = arguments;
             this.execution = execution;
             this.depth = depth;
@@ -310,7 +317,7 @@ public final class Dispatcher implements AutoCloseable {
             }));
         }
 
-        /** Makes steps until there is something to wait for. */
+        /** Runs steps until the call has finished or must wait. */
         void advance() {
             try {
                 boolean more = runStep();
@@ -319,35 +326,40 @@ public final class Dispatcher implements AutoCloseable {
                 }
             } catch (RuntimeException | Error e) {
                 execution.abandon();
-                result.completeExceptionally(e); // Whatever happened, nobody waits for ever.
+                result.completeExceptionally(e); // The caller must never wait forever.
             }
         }
 
-        /** Whether the next step may follow at once. */
+        /** Runs one step, and returns whether the next step can follow immediately. */
         private boolean runStep() {
             if (result.isDone()) {
                 execution.abandon();
                 return false;
             }
             Step step = execution.next();
-            if (step instanceof Step.SendAttempt tried) {
-                return awaitOutcome(tried.node(), tried.attempt(), start(tried, arguments));
-            } else if (step instanceof Step.QueryOutcome ask) {
+            if (step instanceof Step.SendAttempt send) {
+                return awaitOutcome(send.node(), send.attempt(), start(send, arguments));
+            } else if (step instanceof Step.QueryOutcome query) {
                 return awaitOutcome(
-                        ask.node(), ask.attempt(), transport.queryOutcome(ask.node(), ask.attempt(), ask.callId()));
+                        query.node(),
+                        query.attempt(),
+                        transport.queryOutcome(query.node(), query.attempt(), query.callId()));
             } else if (step instanceof Step.Wait wait) {
-                wakeUp(memory, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
+                wakeUp(state, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
             } else if (step instanceof Step.Return finished) {
-                record(memory, false, execution);
+                record(state, false, execution);
                 result.complete(finished.value());
             } else if (step instanceof Step.Throw failed) {
-                record(memory, true, execution);
+                record(state, true, execution);
                 result.completeExceptionally(failed.error());
             }
             return false;
         }
 
-        /** Returns whether the outcome is known already, as after a refusal by this node. */
+        /**
+         * Arranges for the outcome to be processed. Returns true if the outcome is already available, as after a local
+         * refusal.
+         */
         private boolean awaitOutcome(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
             Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
             if (known != null && !(known instanceof Outcome.Undecoded)) {
@@ -359,7 +371,7 @@ public final class Dispatcher implements AutoCloseable {
             if (first) {
                 result.whenComplete((value, error) -> cancelIfCancelled());
             } else {
-                cancelIfCancelled(); // Whoever comes second sees the other.
+                cancelIfCancelled(); // The call may have been cancelled before inFlight was set.
             }
             Outcome timedOut = timeoutOutcome(attempt);
             pending.copy()
@@ -390,42 +402,42 @@ public final class Dispatcher implements AutoCloseable {
         }
     }
 
-    private Execution newExecution(TaskDefinition task, TaskCallState memory, @Nullable Object[] arguments, int depth) {
+    private Execution newExecution(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, int depth) {
         budget.recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
-        boolean onlyHere = task.offRole() != OffRole.FORWARD;
+        boolean localOnly = task.offRole() != OffRole.FORWARD;
         return new Execution(
                 task,
                 ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task)),
-                memory.retry(),
+                state.retry(),
                 executor.callerContext().capture(task.name()),
-                onlyHere,
+                localOnly,
                 task.balance().key(arguments),
-                memory.decisions(),
+                state.decisions(),
                 callerRemaining,
                 depth,
                 environment);
     }
 
-    private CompletableFuture<Outcome> start(Step.SendAttempt tried, ValueCopier.ArgumentSnapshot arguments) {
-        Attempt attempt = tried.attempt();
-        return isSelf(tried.node())
+    private CompletableFuture<Outcome> start(Step.SendAttempt send, ValueCopier.ArgumentSnapshot arguments) {
+        Attempt attempt = send.attempt();
+        return isSelf(send.node())
                 ? executor.submitLocal(
                         attempt, arguments, (read, call) -> copier.detectChanges(attempt.task(), read, call))
-                : loads.track(tried.node(), transport.send(tried.node(), attempt, arguments.serialized()));
+                : loads.track(send.node(), transport.send(send.node(), attempt, arguments.serialized()));
     }
 
     private boolean isSelf(Node node) {
         return node.isSameProcessAs(cluster.view().self());
     }
 
-    private static void record(TaskCallState memory, boolean failed, Execution execution) {
-        memory.statistics()
+    private static void record(TaskCallState state, boolean failed, Execution execution) {
+        state.statistics()
                 .recordCall(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
     }
 
-    /** What was counted of a task's calls on this node. */
+    /** Returns the statistics of the task's calls from this node. */
     public TaskStatistics.Snapshot statistics(TaskDefinition task) {
         return stateOf(task).statistics().snapshot(environment.nanoTime().getAsLong());
     }
@@ -441,15 +453,15 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Why calls of the task go where they go, as seen by this node now.
+     * Explains how this node currently chooses a node for the task.
      *
-     * @param key asks for the calls with this key; null for calls in general
+     * @param key the key of the calls to explain, or null for calls in general
      */
     public Explanation explain(TaskDefinition task, @Nullable String key) {
         return explainer.explain(cluster.view(), task, key, stateOf(task).decisions());
     }
 
-    /** This node has left: calls that still look for a node end with an error instead of waiting in vain. */
+    /** Fails the calls that are still waiting for a node, because this node has left the cluster. */
     @Override
     public void close() {
         stopped.complete(null);

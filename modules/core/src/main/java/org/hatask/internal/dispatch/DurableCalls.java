@@ -4,19 +4,21 @@ import java.time.Instant;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the calls of tasks whose delivery is durable, and knows what is scheduled. */
+/** Connects the interceptor to the durable module, which stores durable calls and schedules. */
 public interface DurableCalls {
 
     /**
-     * Records the call.
+     * Stores the call as a durable task.
      *
      * @param scheduledTime the planned time if Spring's scheduler makes the call, otherwise null
-     * @return what the method returns: nothing, or a future of the result
+     * @return the value for the caller: null, or a future of the result
      */
     @Nullable
     Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime);
 
-    /** Whether the cluster itself executes the task at its planned times, so that Spring's firings do not count. */
+    /**
+     * Returns whether the cluster runs the task from a stored schedule. Firings of Spring's scheduler are then ignored.
+     */
     boolean isScheduled(TaskDefinition task);
 
     /**

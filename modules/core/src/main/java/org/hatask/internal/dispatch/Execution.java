@@ -37,33 +37,35 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.failure.NodeHealthGate;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One logical call, as a state machine: it decides, somebody else does. {@link #next()} says what to do; after a
- * {@link Step.SendAttempt} or {@link Step.QueryOutcome} its outcome is given to {@link #onOutcome}, and whoever leaves before the end calls
- * {@link #abandon}. All rules of re-execution are here, none elsewhere:
+ * The state machine of one call. This class only decides; {@link Dispatcher} performs the steps. The dispatcher gets
+ * each step from {@link #next()}, and passes the outcome of a {@link Step.SendAttempt} or {@link Step.QueryOutcome} to
+ * {@link #onOutcome}. If the caller stops waiting, the dispatcher calls {@link #abandon}.
+ *
+ * <p>All retry rules of direct calls are in this class:
  *
  * <ul>
- *   <li>not sent and refused: nothing ran, so the same attempt goes to another node while its time allows;
- *   <li>unknown as the connection broke, while its node is still a member: the node is asked, and the answer counts as the
- *       outcome;
- *   <li>failed and unknown: another attempt only where the task's {@code retry} allows, on a node not tried before while
- *       there is one;
- *   <li>interrupted by the engine: like unknown, but it uses up none of the task's {@code maxAttempts}. A scheduled run needs no
- *       {@code retry} for that, and its loss counts as an interruption;
- *   <li>interrupted or lost with {@code onNodeLoss = FAIL}: the end;
- *   <li>succeeded and cancelled: the end.
+ *   <li>Not sent or refused: the method did not run, so the same attempt goes to another node until its deadline.
+ *   <li>Unknown because the connection broke: if the node is still a member, the node is queried for the outcome.
+ *   <li>Failed or unknown: another attempt follows only if the task's {@code retry} allows one. Nodes that have not
+ *       been tried come first.
+ *   <li>Interrupted by the engine: like unknown, but the attempt does not count towards {@code maxAttempts}. A
+ *       scheduled run needs no {@code retry} for this, and the loss of its node counts as an interruption.
+ *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
+ *   <li>Succeeded or cancelled: the call is finished.
  * </ul>
  *
- * <p>Owned by one call; used by one thread at a time.
+ * <p>Not thread-safe. Only one thread at a time uses an instance.
  */
 final class Execution {
 
     private static final Duration FIRST_ROUND_PAUSE = Duration.ofMillis(5);
     private static final Duration LONGEST_ROUND_PAUSE = Duration.ofMillis(250);
 
-    /** How long a way back to a node is looked for, where no other attempt could take the place of the one it knows of. */
+    /** How long to try to reconnect to a node to query an outcome, if the attempt cannot be retried elsewhere. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration QUERY_PAUSE = Duration.ofMillis(200);
@@ -77,7 +79,7 @@ final class Execution {
     /** How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in a loop. */
     static final int MAX_RERUNS = 10;
 
-    /** How many times {@code ha.election.wait} a node gets to come back after an orderly stop. */
+    /** How long a node may take to restart after a graceful stop, as a multiple of {@code ha.election.wait}. */
     private static final int RESTART_WAITS = 4;
 
     private final TaskDefinition task;
@@ -95,11 +97,13 @@ final class Execution {
 
     /** Nodes, by incarnation, on which the method was or may have been started. */
     private Set<String> attempted = Set.of();
-    /** Nodes that would refuse this call for ever. */
-    private Set<String> unable = Set.of();
-    /** Nodes that did not take the present attempt in the present round. */
+    /** Nodes that have refused this call permanently. */
+    private Set<String> incapable = Set.of();
+    /**
+     * Nodes that did not accept the current attempt in the current round. A round offers the attempt to each node once.
+     */
     private Set<String> skipped = Set.of();
-    /** Nodes that are busy and said when to ask them again, with that time. */
+    /** For each node that refused as busy, the time from which the node may be tried again. */
     private Map<String, Long> busyUntil = Map.of();
 
     private int attempts;
@@ -108,7 +112,6 @@ final class Execution {
     private int reruns;
 
     private int rounds;
-    /** The cluster as it was in the last round. */
     private @Nullable ClusterView lastRoundView;
 
     private long attemptDeadline;
@@ -123,10 +126,10 @@ final class Execution {
     private @Nullable Step end;
     private boolean abandoned;
 
-    /** When the present step was begun: one reading of the clock for all that belongs to it. */
+    /** The time at which the current step started. The clock is read once per step. */
     private long now;
 
-    /** The attempt that is made, and who is told of its end. */
+    /** The attempt in progress, with the objects that must be notified of its outcome. */
     private record CurrentAttempt(
             Attempt attempt,
             NodeHealthGate.AttemptPermit trial,
@@ -135,26 +138,26 @@ final class Execution {
             long sinceNanos) {}
 
     /**
-     * An attempt of which a node may still know what became.
+     * An attempt whose connection broke, so that its outcome must be queried from the node.
      *
-     * @param unknown what is known of it without asking
-     * @param until when it is no longer worth looking for a connection
+     * @param unknown the outcome to use if the query fails
+     * @param until the time after which no further reconnect is tried
      */
     private record OutcomeQuery(Node node, Attempt attempt, Outcome.Unknown unknown, long until) {}
 
     /**
-     * What executions need of the node they run on.
+     * The services of the local node that all executions share.
      *
-     * @param view the cluster as it is now
-     * @param chooser chooses among candidates
-     * @param fitness which nodes are fit for work; told of every attempt
-     * @param outlook whether a master is worth waiting for
-     * @param stopped whether this node has left and can neither send nor execute any more
-     * @param electionWait how long a call waits for somebody who can take it
-     * @param lastStop when a member was last seen stopping in order, on the monotonic clock; null if never
-     * @param nanoTime monotonic clock
-     * @param budget pays for what is executed again
-     * @param observer told of everything that is done
+     * @param view supplies the current view of the cluster
+     * @param chooser chooses among the candidates
+     * @param fitness tracks which nodes are healthy, and is notified of every attempt
+     * @param outlook decides whether a call should wait for a master
+     * @param stopped whether this node has left the cluster and can no longer send or execute calls
+     * @param electionWait how long a call waits for a node that can accept the call
+     * @param lastStop when a member was last seen stopping gracefully, on the monotonic clock; null if never
+     * @param nanoTime the monotonic clock
+     * @param budget limits the number of retries
+     * @param observer is notified of calls and attempts
      */
     record Environment(
             Supplier<ClusterView> view,
@@ -169,11 +172,11 @@ final class Execution {
             TaskObserver observer) {}
 
     /**
-     * @param callerContext what the task is to know of its caller
-     * @param onlyHere whether no other node than this may execute it
-     * @param key the call's key, where the task has one
-     * @param decisions remembers which nodes were chosen
-     * @param callerRemaining time that the caller itself has left, where it is a task; null otherwise
+     * @param callerContext the context that was captured from the caller's thread
+     * @param localOnly whether only this node may execute the call
+     * @param key the key of the call, or null if the task has no key
+     * @param decisions records the chosen nodes
+     * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
      * @param depth how many tasks enclose the call
      */
     Execution(
@@ -181,7 +184,7 @@ final class Execution {
             String taskId,
             RetryPolicy retry,
             String callerContext,
-            boolean onlyHere,
+            boolean localOnly,
             @Nullable String key,
             DecisionLog decisions,
             @Nullable Duration callerRemaining,
@@ -192,14 +195,14 @@ final class Execution {
         this.taskId = taskId;
         this.retry = retry;
         this.callerContext = callerContext;
-        this.localOnly = onlyHere;
+        this.localOnly = localOnly;
         this.key = key;
         this.decisions = decisions;
         this.environment = environment;
         this.observed = environment.observer().callStarted(task, taskId);
         this.now = environment.nanoTime().getAsLong();
         this.startedNanos = now;
-        // Half the range of nanoTime is as good as never, and still safe to subtract.
+        // Half the range of nanoTime means no deadline in practice, and is still safe to subtract.
         this.callDeadline = now + (callerRemaining == null ? Long.MAX_VALUE / 2 : callerRemaining.toNanos());
         this.pauseUntil = now;
         resetForNextAttempt(now);
@@ -209,33 +212,33 @@ final class Execution {
         now = environment.nanoTime().getAsLong();
     }
 
-    /** Begins the time of the next attempt. */
-    private void resetForNextAttempt(long begin) {
-        long timeout = begin + task.timeout().toNanos();
+    /** Sets the deadline of the next attempt, and resets the search for a node. */
+    private void resetForNextAttempt(long startNanos) {
+        long timeout = startNanos + task.timeout().toNanos();
         attemptDeadline = timeout - callDeadline < 0 ? timeout : callDeadline;
-        searchingSince = begin;
+        searchingSince = startNanos;
         onlyBusy = true;
         rounds = 0;
         skipped = Set.of();
         lastObstacle = null;
     }
 
-    /** Number of the attempt that is made or looked for, from 1. */
+    /** Returns the number of the current attempt, starting at 1. */
     private int attempt() {
         return attempts + 1;
     }
 
-    /** How many attempts were or may have been started. */
+    /** Returns how many attempts were or may have been started. */
     int startedAttempts() {
         return attempts;
     }
 
-    /** When its last step was begun. */
+    /** Returns the time at which the last step started. */
     long lastStepNanos() {
         return now;
     }
 
-    /** How long the call had taken when its last step was begun. */
+    /** Returns the time from the start of the call to the start of the last step. */
     long tookNanos() {
         return now - startedNanos;
     }
@@ -259,11 +262,11 @@ final class Execution {
         }
         ClusterView view = environment.view().get();
         List<Node> candidates = candidates(view);
-        List<Node> able = without(RoleRouter.compatible(candidates, task), unable);
-        if (!candidates.isEmpty() && able.isEmpty()) {
+        List<Node> capable = without(RoleRouter.compatible(candidates, task), incapable);
+        if (!candidates.isEmpty() && capable.isEmpty()) {
             return failUndispatched(noCapableNodeError(view, candidates));
         }
-        List<Node> open = withoutForcedOpen(withoutBusy(without(able, skipped)));
+        List<Node> open = withoutForcedOpen(withoutBusy(without(capable, skipped)));
         if (!open.isEmpty()) {
             boolean inTime = attemptDeadline - now > 0;
             Step.SendAttempt next = inTime ? selectNode(preferred(open), attemptFor(view), view.self()) : null;
@@ -271,12 +274,13 @@ final class Execution {
                 return next;
             }
             if (lastObstacle == null) {
-                // Who wants nobody is not busy: it has the time of an election to think otherwise.
+                // The nodes are not busy, so keep trying only for ha.election.wait, not for the whole task timeout.
                 onlyBusy = false;
-                lastObstacle = inTime ? "the balancing strategy chose none" : "its time was over before one was asked";
+                lastObstacle =
+                        inTime ? "the load balancer selected no node" : "the timeout expired before any node was tried";
             }
         }
-        return waitForNode(view, able);
+        return waitForNode(view, capable);
     }
 
     private List<Node> candidates(ClusterView view) {
@@ -292,7 +296,7 @@ final class Execution {
         return localOnly ? nodes.stream().filter(view.self()::isSameProcessAs).toList() : nodes;
     }
 
-    /** Whose master executes it, if it is for one: a group's keys may be divided anew. */
+    /** Returns the partition of the call. The result is not cached, because a group's partition count may change. */
     private Partition partition(ClusterView view) {
         return view.partition(task.group(), key);
     }
@@ -313,7 +317,7 @@ final class Execution {
                 depth);
     }
 
-    /** Nodes that are fit come first, and among them those never tried. */
+    /** Prefers healthy nodes, and among them the nodes that have not been tried. */
     private List<Node> preferred(List<Node> open) {
         if (open.size() == 1) {
             return open;
@@ -327,24 +331,27 @@ final class Execution {
         return fit.isEmpty() ? environment.fitness().fallbackNodes(choice) : fit;
     }
 
-    /** Finds the node that is chosen and takes it; null when the strategy wants none. The last one takes it in any case. */
+    /**
+     * Chooses a node whose circuit breaker permits the attempt. The last remaining node is used regardless of its
+     * breaker. Returns null if the load balancer selects no node.
+     */
     private Step.@Nullable SendAttempt selectNode(List<Node> choice, Attempt attempt, Node self) {
         for (List<Node> left = choice; ; ) {
             Node node = environment.chooser().choose(task, key, left).orElse(null);
             if (node == null) {
                 return null;
             }
-            NodeHealthGate.AttemptPermit begun =
+            NodeHealthGate.AttemptPermit trial =
                     environment.fitness().startAttempt(node, attempt, left.size() == 1, now);
-            if (begun != null) {
-                TaskObserver.AttemptObserver observedTry =
+            if (trial != null) {
+                TaskObserver.AttemptObserver attemptObserver =
                         observed.attemptStarted(node, attempt, node.isSameProcessAs(self));
-                Attempt traced = attempt.withTrace(observedTry.trace());
+                Attempt traced = attempt.withTrace(attemptObserver.trace());
                 current = new CurrentAttempt(
                         traced,
-                        begun,
+                        trial,
                         decisions.add(now, taskId, attempt.number(), node, choice.size()),
-                        observedTry,
+                        attemptObserver,
                         now);
                 return new Step.SendAttempt(node, traced);
             }
@@ -355,7 +362,7 @@ final class Execution {
     private List<Node> withoutForcedOpen(List<Node> nodes) {
         List<Node> allowed = environment.fitness().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
-            lastObstacle = "the circuit breaker of each node that could execute it was forced open by hand";
+            lastObstacle = "the circuit breakers of all candidate nodes were forced open manually";
             onlyBusy = false;
         }
         return allowed;
@@ -367,13 +374,13 @@ final class Execution {
                 : nodes.stream().filter(node -> remainingBusyNanos(node) == 0).toList();
     }
 
-    /** How long the node does not want to be asked, in nanoseconds. */
+    /** Returns the time until a busy node may be tried again, or 0. */
     private long remainingBusyNanos(Node node) {
         Long until = busyUntil.get(node.incarnation());
         return until == null ? 0 : Math.max(0, until - now);
     }
 
-    /** Most calls need no set at all. */
+    /** Adds the node. The set is allocated only now, because most calls never need one. */
     private static Set<String> with(Set<String> incarnations, Node node) {
         Set<String> grown = incarnations.isEmpty() ? new HashSet<>() : incarnations;
         grown.add(node.incarnation());
@@ -388,41 +395,47 @@ final class Execution {
                         .toList();
     }
 
-    /** Nobody takes it at the moment: waits for the cluster to change, or a little, and begins a new round. */
-    private Step waitForNode(ClusterView view, List<Node> able) {
+    /**
+     * Handles a round in which no node accepted the attempt: waits for a cluster change or a short pause, or fails the
+     * call.
+     */
+    private Step waitForNode(ClusterView view, List<Node> capable) {
         // The shutdown interrupts the parent, which then runs again. An exception from this call would fail it instead.
         boolean untilInterrupted = depth > 0 && view.self().state() == NodeState.DRAINING && view.isJoined();
-        Optional<String> hopeless = task.role() == Role.MASTER && !untilInterrupted
+        Optional<String> reasonNotToWait = task.role() == Role.MASTER && !untilInterrupted
                 ? environment.outlook().reasonNotToWait(view)
                 : Optional.empty();
-        if (hopeless.isPresent()) {
+        if (reasonNotToWait.isPresent()) {
             return failUndispatched(new NoMasterException(
-                    "Task " + task + " (" + taskId + ") was not executed. " + hopeless.get(), task.name(), taskId));
+                    "Task " + task + " (" + taskId + ") was not executed. " + reasonNotToWait.get(),
+                    task.name(),
+                    taskId));
         }
-        boolean nobody = able.isEmpty();
-        if (nobody) {
+        boolean noCandidate = capable.isEmpty();
+        if (noCandidate) {
             onlyBusy = false;
         }
-        // A full queue empties while time allows; whatever else is wrong has the time of an election to mend itself.
-        long patience = onlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
+        // If the nodes are only busy, wait until the deadline. For any other obstacle, wait as long as for an election.
+        long waitLimit = onlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
         boolean unlimited = onlyBusy ? depth == 0 : untilInterrupted;
-        long until = unlimited || attemptDeadline - patience < 0 ? attemptDeadline : patience;
+        long until = unlimited || attemptDeadline - waitLimit < 0 ? attemptDeadline : waitLimit;
         if (until - now <= 0) {
-            return failUndispatched(notAcceptedError(view, nobody, Duration.ofNanos(now - searchingSince)));
+            return failUndispatched(notAcceptedError(view, noCandidate, Duration.ofNanos(now - searchingSince)));
         }
         skipped = Set.of();
         if (view != lastRoundView) {
-            // Whoever the change has brought, a new master for example, is about to be ready: worth asking soon.
+            // The cluster has changed, so a node such as a new master may be ready soon. Reset the backoff.
             rounds = 0;
         }
         Duration pause = Duration.ofNanos(until - now);
-        if (!nobody) {
-            long rest = able.stream().mapToLong(this::remainingBusyNanos).min().orElse(0);
-            pause = max(roundPause(), Duration.ofNanos(rest));
+        if (!noCandidate) {
+            long busyNanos =
+                    capable.stream().mapToLong(this::remainingBusyNanos).min().orElse(0);
+            pause = max(roundPause(), Duration.ofNanos(busyNanos));
         }
         rounds++;
         lastRoundView = view;
-        String refusal = nobody ? null : lastObstacle;
+        String refusal = noCandidate ? null : lastObstacle;
         Step.Obstacle obstacle = new Step.Obstacle(
                 searchingSince,
                 () -> refusal != null ? refusal : RoleRouter.describeNoCandidate(view, task.role(), partition(view)));
@@ -451,36 +464,38 @@ final class Execution {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    /** To wait would not help: these nodes will not learn it. */
+    /** Creates the error for candidates that can never execute the task, so that waiting would not help. */
     private HaException noCapableNodeError(ClusterView view, List<Node> candidates) {
-        String lacking = RoleRouter.describeIncompatibilities(view, candidates, task, partition(view));
-        String why = Stream.of(lacking, lastObstacle == null ? "" : lastObstacle)
+        String incompatibilities = RoleRouter.describeIncompatibilities(view, candidates, task, partition(view));
+        String why = Stream.of(incompatibilities, lastObstacle == null ? "" : lastObstacle)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
         return new TaskRejectedException(
                 "No node" + (task.role() == Role.ANY ? "" : " with the role " + task.role())
                         + " can execute task " + task + " (" + taskId + "): " + why
-                        + (lacking.isEmpty() ? "" : ". Run the same version of the application there."),
+                        + (incompatibilities.isEmpty()
+                                ? ""
+                                : ". Deploy the same version of the application on these nodes."),
                 task.name(),
                 taskId);
     }
 
-    private HaException notAcceptedError(ClusterView view, boolean nobody, Duration waited) {
+    private HaException notAcceptedError(ClusterView view, boolean noCandidate, Duration waited) {
         String call = "Task " + task + " (" + taskId + ") was not executed: ";
-        String after = " Waited " + waited.toMillis() + " ms.";
-        if (nobody) {
+        String after = " Waited " + Durations.format(waited) + ".";
+        if (noCandidate) {
             String why = call + RoleRouter.describeNoCandidate(view, task.role(), partition(view)) + after;
             return task.role() == Role.MASTER
                     ? new NoMasterException(why, task.name(), taskId)
                     : new NoNodeAvailableException(why, task.name(), taskId);
         }
-        String why = call + "no node took it; the last obstacle: " + lastObstacle + "." + after;
+        String why = call + "no node accepted the call. Last reason: " + lastObstacle + "." + after;
         if (onlyBusy) {
             return new TaskRejectedException(
                     depth == 0
                             ? why
-                            : why + " A task made this call, and waiting longer could deadlock."
-                                    + " Make fewer calls at a time, or raise the limit.",
+                            : why + " The caller is another task, so waiting longer could cause a deadlock."
+                                    + " Make fewer concurrent calls, or raise the limit.",
                     task.name(),
                     taskId);
         }
@@ -489,44 +504,47 @@ final class Execution {
                 : new NoNodeAvailableException(why, task.name(), taskId);
     }
 
-    private Step nextQueryStep(OutcomeQuery asked) {
+    private Step nextQueryStep(OutcomeQuery pending) {
         ClusterView view = environment.view().get();
         if (environment.stopped().getAsBoolean()) {
-            return abandonQuery(asked, "this node has stopped");
+            return abandonQuery(pending, "this node has stopped");
         }
-        if (view.members().stream().noneMatch(asked.node()::isSameProcessAs)) {
-            return abandonQuery(asked, "it has left the cluster");
+        if (view.members().stream().noneMatch(pending.node()::isSameProcessAs)) {
+            return abandonQuery(pending, "the node has left the cluster");
         }
         if (attemptDeadline - now <= 0) {
-            return abandonQuery(asked, "the time of the attempt was over");
+            return abandonQuery(pending, "the attempt timed out");
         }
         return pauseUntil - now > 0
                 ? new Step.Wait(view.changed(), Duration.ofNanos(pauseUntil - now), null)
                 : new Step.QueryOutcome(
-                        asked.node(), asked.attempt(), asked.unknown().callId());
+                        pending.node(), pending.attempt(), pending.unknown().callId());
     }
 
-    /** It stays unknown. */
-    private Step abandonQuery(OutcomeQuery asked, String whyNotAsked) {
+    /** Stops querying, and continues with the unknown outcome. */
+    private Step abandonQuery(OutcomeQuery pending, String reason) {
         query = null;
         pauseUntil = now;
-        decide(asked.node(), stillUnknown(asked, whyNotAsked));
+        decide(pending.node(), stillUnknown(pending, reason));
         return next();
     }
 
-    private static Outcome.Unknown stillUnknown(OutcomeQuery asked, String whyNotAsked) {
+    private static Outcome.Unknown stillUnknown(OutcomeQuery pending, String reason) {
         return new Outcome.Unknown(
-                asked.unknown().reason() + "; it could not be asked afterwards: " + whyNotAsked, false);
+                pending.unknown().reason() + "; the outcome could not be queried afterwards: " + reason, false);
     }
 
-    /** Nobody waits for the call any more: an attempt that has no outcome yet tells nothing of its node. */
+    /**
+     * Ends the call because the caller has stopped waiting. An attempt without an outcome does not affect its node's
+     * health.
+     */
     void abandon() {
-        CurrentAttempt placed = current;
-        if (placed != null) {
+        CurrentAttempt active = current;
+        if (active != null) {
             current = null;
             readClock();
-            placed.trial().abandon();
-            placed.observed().finished(new Outcome.Cancelled(), now - placed.sinceNanos());
+            active.trial().abandon();
+            active.observed().finished(new Outcome.Cancelled(), now - active.sinceNanos());
         }
         if (end == null && !abandoned) {
             abandoned = true;
@@ -542,14 +560,14 @@ final class Execution {
         }
     }
 
-    /** Takes the outcome of the attempt that the last {@link Step.SendAttempt} or {@link Step.QueryOutcome} was about. */
+    /** Processes the outcome of the last {@link Step.SendAttempt} or {@link Step.QueryOutcome}. */
     void onOutcome(Node node, Outcome outcome) {
         readClock();
-        CurrentAttempt placed = current;
-        if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && placed != null) {
+        CurrentAttempt active = current;
+        if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && active != null) {
             query = new OutcomeQuery(
                     node,
-                    placed.attempt(),
+                    active.attempt(),
                     unknown,
                     now + queryTimeout(node, unknown).toNanos());
         } else if (query == null) {
@@ -559,7 +577,10 @@ final class Execution {
         }
     }
 
-    /** Where another attempt may follow, only a node that is reached at once is asked: the work goes on sooner without it. */
+    /**
+     * Returns how long to try to reconnect for a query. If a retry is allowed, the query is sent only once, because a
+     * retry is faster than waiting for a reconnect.
+     */
     private Duration queryTimeout(Node node, Outcome.Unknown unknown) {
         boolean another = isRerun(unknown)
                 || retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown));
@@ -568,10 +589,10 @@ final class Execution {
 
     /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
     private boolean isRerun(Outcome.Unknown unknown) {
-        boolean entitled = task.isRun()
+        boolean eligible = task.isRun()
                 ? !unknown.timedOut()
                 : unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED && retry.allowsAnother(1);
-        return entitled && mayRerun();
+        return eligible && mayRerun();
     }
 
     private boolean mayRerun() {
@@ -582,29 +603,29 @@ final class Execution {
         return (unknown.timedOut() || task.onNodeLoss() == NodeLoss.RERUN) && retry.covers(error);
     }
 
-    private void onQueryResult(OutcomeQuery asked, Outcome outcome) {
+    private void onQueryResult(OutcomeQuery pending, Outcome outcome) {
         long retryAt = now + QUERY_PAUSE.toNanos();
-        if (outcome instanceof Outcome.NotSent && asked.until() - retryAt >= 0) {
+        if (outcome instanceof Outcome.NotSent && pending.until() - retryAt >= 0) {
             pauseUntil = retryAt;
             return;
         }
         query = null;
         if (outcome instanceof Outcome.NotSent notSent) {
-            decide(asked.node(), stillUnknown(asked, notSent.reason()));
+            decide(pending.node(), stillUnknown(pending, notSent.reason()));
         } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.LOST) {
-            decide(asked.node(), stillUnknown(asked, unknown.reason()));
+            decide(pending.node(), stillUnknown(pending, unknown.reason()));
         } else {
-            decide(asked.node(), outcome);
+            decide(pending.node(), outcome);
         }
     }
 
     private void decide(Node node, Outcome outcome) {
-        CurrentAttempt placed = current;
-        if (placed != null) {
+        CurrentAttempt active = current;
+        if (active != null) {
             current = null;
-            placed.trial().complete(outcome, now);
-            placed.decision().recordOutcome(outcome);
-            placed.observed().finished(outcome, now - placed.sinceNanos());
+            active.trial().complete(outcome, now);
+            active.decision().recordOutcome(outcome);
+            active.observed().finished(outcome, now - active.sinceNanos());
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
@@ -627,7 +648,7 @@ final class Execution {
             skipNode(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {
             if (refused.refusal().isPermanent()) {
-                unable = with(unable, node);
+                incapable = with(incapable, node);
             }
             if (!refused.retryAfter().isZero()) {
                 if (busyUntil.isEmpty()) {
@@ -638,12 +659,12 @@ final class Execution {
             skipNode(node, refused.message(), refused.refusal() == Refusal.BUSY);
         } else {
             Throwable error = new CancellationException(
-                    "Task " + task + " (" + taskId + ") was cancelled while it was with node " + node.id());
+                    "Task " + task + " (" + taskId + ") was cancelled after it was dispatched to node " + node.id());
             end(new Step.Throw(error), CallResult.CANCELLED, error);
         }
     }
 
-    /** What has run to its end is not run again, also when its caller does not get what it returned. */
+    /** Finishes the call. A method that has returned is never retried, even if its result cannot be delivered. */
     private void onSuccess(Node node, Outcome.Succeeded outcome) {
         attempts++;
         if (outcome.resultError() == null) {
@@ -681,7 +702,8 @@ final class Execution {
                 return;
             }
         } else {
-            // A lost node takes all its attempts at once, long ones too: they queue for what each second brings.
+            // All attempts on a lost node need a retry at the same moment, so they wait for the budget instead of
+            // failing.
             pause = environment.budget().reserve(min(environment.electionWait(), Duration.ofNanos(callDeadline - now)));
             if (pause.isNegative()) {
                 failForExhaustedBudget(error);
@@ -696,19 +718,20 @@ final class Execution {
     private void failForExhaustedBudget(Throwable error) {
         suppress(
                 error,
-                new HaException("Task " + task + " (" + taskId + ") was not tried again after attempt "
+                new HaException("Task " + task + " (" + taskId + ") was not retried after attempt "
                         + attempts + ": the retry budget of this node (" + environment.budget()
-                        + ") is used up. If its calls may cause more load than that when they fail, raise ha.dispatch.retry-budget"
-                        + " or ha.dispatch.retry-budget-minimum."));
+                        + ") is exhausted. To allow more retries, raise ha.dispatch.retry-budget or"
+                        + " ha.dispatch.retry-budget-minimum."));
         end(new Step.Throw(error), lastResult, error);
     }
 
     private HaException unknownError(Node node, Outcome.Unknown unknown) {
-        String message = "Whether task " + task + " (" + taskId + ", attempt " + attempt() + ") was executed on node "
-                + node.id() + " is unknown: " + unknown.reason()
+        String message = "Task " + task + " (" + taskId + ", attempt " + attempt() + ") "
+                + (unknown.timedOut() ? "timed out" : "has an unknown outcome") + " on node " + node.id()
+                + " and may have run: " + unknown.reason()
                 + (!unknown.timedOut() && task.onNodeLoss() == NodeLoss.FAIL
-                        ? ". It is not started again, because it has onNodeLoss = FAIL."
-                        : retry.allowsAnother(1) ? "." : ". It is not tried again: it has no retry.");
+                        ? ". The task is not retried, because it has onNodeLoss = FAIL."
+                        : retry.allowsAnother(1) ? "." : ". The task is not retried, because retry is not configured.");
         HaException error = unknown.timedOut()
                 ? new TaskTimeoutException(message, task.name(), taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, task.name(), taskId, node.id(), null);
@@ -721,22 +744,27 @@ final class Execution {
         return error;
     }
 
-    /** Once: the exception is the application's, and could be one and the same object for ever. */
-    private static void suppress(Throwable shown, HaException behind) {
-        if (Arrays.stream(shown.getSuppressed()).noneMatch(HaException.class::isInstance)) {
-            shown.addSuppressed(behind);
+    /**
+     * Adds a suppressed exception at most once, because the application may throw the same exception object repeatedly.
+     */
+    private static void suppress(Throwable thrown, HaException suppressed) {
+        if (Arrays.stream(thrown.getSuppressed()).noneMatch(HaException.class::isInstance)) {
+            thrown.addSuppressed(suppressed);
         }
     }
 
-    /** Nobody takes the attempt. What became of an earlier one matters more to the caller than this. */
+    /**
+     * Fails the call because no node accepts the attempt. The error of an earlier attempt, if there is one, is more
+     * useful to the caller and is thrown instead.
+     */
     private Step failUndispatched(HaException error) {
-        Throwable shown = error;
+        Throwable thrown = error;
         if (lastError != null) {
             suppress(lastError, error);
-            shown = lastError;
+            thrown = lastError;
         }
-        Step last = new Step.Throw(shown);
-        end(last, lastResult, shown);
+        Step last = new Step.Throw(thrown);
+        end(last, lastResult, thrown);
         return last;
     }
 }

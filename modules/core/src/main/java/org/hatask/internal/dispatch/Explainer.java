@@ -15,7 +15,7 @@ import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
-/** Says why a task goes where it goes, by the same rules as {@link Execution}. Chooses nobody. */
+/** Builds an {@link Explanation} with the same rules as {@link Execution}, but without choosing a node. Thread-safe. */
 final class Explainer {
 
     private final NodeChooser chooser;
@@ -51,13 +51,13 @@ final class Explainer {
                 decisions(ranking.strategy(), log));
     }
 
-    /** Who could take a call now; why the others cannot is added to {@code excluded}. */
+    /** Returns the nodes that could accept a call now. Adds the reason for every other node to {@code excluded}. */
     private List<Node> candidates(
             ClusterView view, TaskDefinition task, @Nullable String key, Map<String, String> excluded) {
         List<Node> open = new ArrayList<>();
         for (Node node : view.members()) {
             String reason = task.offRole() != OffRole.FORWARD && !node.isSameProcessAs(view.self())
-                    ? "with offRole = " + task.offRole() + " the task runs where it is called or not at all"
+                    ? "the task has offRole = " + task.offRole() + ", so only the calling node may execute it"
                     : RoleRouter.exclusionReason(view, node, task, view.partition(task.group(), key));
             if (reason == null) {
                 open.add(node);
@@ -76,7 +76,7 @@ final class Explainer {
 
     private String describeUnhealthy(Node node) {
         NodeCondition condition = fitness.condition(node);
-        return "it is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
+        return "the node is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }
 
     private static Explanation.ExplainedNode member(Node node, Ranking.@Nullable Rank rank, @Nullable String excluded) {

@@ -6,18 +6,17 @@ import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why this node sends a task where it does; what {@code /actuator/ha/explain/{task}} shows. Names of components are the names
- * in its JSON.
+ * Explains how this node chooses a node for a task. {@code /actuator/ha/explain/{task}} returns this record, and the
+ * component names are the JSON keys.
  *
- * @param task name of the task
- * @param role which nodes may execute it
- * @param strategy how one of several is chosen: a name of {@code ha.dispatch.balance}, or the class of a strategy of the
- *     application's own
- * @param key the key asked for, or null
- * @param scoreMeaning what a score means, or null where there are none
- * @param nodes every member
- * @param retryBudget what this node may spend on re-execution, for all its tasks together
- * @param decisions the last choices that this node made for the task, the newest first
+ * @param task the name of the task
+ * @param role which nodes may execute the task
+ * @param strategy a value of {@code ha.dispatch.balance}, or the class name of a custom strategy
+ * @param key the key in the request, or null
+ * @param scoreMeaning a description of the scores, or null if there are no scores
+ * @param nodes all members
+ * @param retryBudget the retry budget that all tasks of this node share
+ * @param decisions this node's most recent choices for the task, newest first
  */
 public record Explanation(
         String task,
@@ -30,13 +29,13 @@ public record Explanation(
         List<Decision> decisions) {
 
     /**
-     * @param id its name
-     * @param incarnation its incarnation
-     * @param zone where it stands, or null
-     * @param weight its share of the work
-     * @param candidate whether a call made now could go there at once
-     * @param score by the strategy, or null
-     * @param excluded why it is no candidate, or null when it is one
+     * One member of the cluster.
+     *
+     * @param zone the node's zone, or null
+     * @param weight the node's relative share of the calls
+     * @param candidate whether a call could be sent to the node now
+     * @param score the score from the strategy, or null
+     * @param excluded why the node is not a candidate, or null for a candidate
      */
     public record ExplainedNode(
             String id,
@@ -48,20 +47,24 @@ public record Explanation(
             @Nullable String excluded) {}
 
     /**
-     * @param budget in words
-     * @param available attempts it would pay for now
-     * @param denied attempts that were not made for want of budget since the start
+     * The state of the retry budget.
+     *
+     * @param budget a description of the configured budget
+     * @param available how many retries the budget allows now
+     * @param denied how many retries were denied since startup
      */
     public record BudgetStatus(String budget, double available, long denied) {}
 
     /**
-     * @param at when
-     * @param taskId id of the call
-     * @param attempt number of its attempt
-     * @param node the node chosen
-     * @param candidates from among how many
-     * @param reason what decided
-     * @param outcome what became of the attempt, or null while it is under way
+     * One choice of a node.
+     *
+     * @param at the time of the choice
+     * @param taskId the id of the call
+     * @param attempt the number of the attempt
+     * @param node the id of the chosen node
+     * @param candidates the number of candidates
+     * @param reason the name of the strategy, or a note that there was only one candidate
+     * @param outcome the outcome of the attempt, or null while the attempt is running
      */
     public record Decision(
             Instant at,

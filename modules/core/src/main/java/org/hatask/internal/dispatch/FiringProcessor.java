@@ -11,12 +11,13 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
 /**
- * Spring's processor of {@code @Scheduled}, which also marks the thread while it fires a method. That alone tells a firing from any
- * other call of the same method; whoever schedules, lists or observes what is fired finds what Spring has made.
+ * Extends Spring's {@code @Scheduled} processor to mark the thread while the scheduler fires a method. Only this mark
+ * distinguishes a firing from an ordinary call of the same method. Scheduling, listing and observing scheduled methods
+ * work as in Spring.
  */
 public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor {
 
-    /** What is being fired on this thread; no more once its task has heard of it. */
+    /** The method that the scheduler is firing on this thread, until {@link #consumeFiring} is called. */
     private static final ThreadLocal<@Nullable Method> FIRED = new ThreadLocal<>();
 
     @Override
@@ -24,7 +25,7 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         return new Firing((ScheduledMethodRunnable) super.createRunnable(target, method, qualifier), method);
     }
 
-    /** Whether {@code @Scheduled} has brought this thread here. */
+    /** Returns whether the current thread is running a {@code @Scheduled} firing. */
     static boolean isFiring() {
         return FIRED.get() != null;
     }
@@ -34,8 +35,8 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     }
 
     /**
-     * Returns the planned time if this call is the firing of the task, otherwise null. Returns it only once, because calls that the method
-     * makes in turn are ordinary calls.
+     * Returns the planned time if this call is the firing of the task, otherwise null. Clears the mark, because nested
+     * calls of the method are ordinary calls.
      */
     static @Nullable Instant consumeFiring(TaskDefinition task) {
         if (!isFiring(task)) {
@@ -45,7 +46,9 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         return ScheduledTimes.scheduledTime(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
     }
 
-    /** Is what others take it for, and lets Spring's own do the work. */
+    /**
+     * Marks the thread and delegates to Spring's runnable. Has the same type, because other code inspects that type.
+     */
     private static final class Firing extends ScheduledMethodRunnable {
 
         private final ScheduledMethodRunnable spring;

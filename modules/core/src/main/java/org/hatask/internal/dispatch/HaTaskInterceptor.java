@@ -27,7 +27,10 @@ import org.springframework.aop.support.AopUtils;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Stands before the tasks of one bean and turns their calls into executions. */
+/**
+ * Intercepts the calls of one bean's tasks, and passes them to the {@link Dispatcher} or to the task store.
+ * Thread-safe.
+ */
 public final class HaTaskInterceptor implements MethodInterceptor {
 
     private static final Logger log = LoggerFactory.getLogger(HaTaskInterceptor.class);
@@ -36,18 +39,19 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private final Supplier<Engine> engine;
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
-    /** Names of the tasks that the application itself has handed to Spring's scheduler. */
+    /** The tasks for which the warning about direct use of Spring's {@code TaskScheduler} has been logged. */
     private final Set<String> manuallyScheduled = ConcurrentHashMap.newKeySet();
 
     /**
-     * What the interceptor needs; looked up at the first call, since beans are proxied before the engine exists.
+     * The services that the interceptor needs. They are looked up at the first call, because beans are proxied before
+     * the engine exists.
      *
-     * @param dispatcher executes calls
-     * @param invoker tells which calls are executions already
-     * @param cluster the view of the cluster
-     * @param mastership whether this node is master
-     * @param durable takes the calls that are to be recorded
-     * @param schedulers how the names of threads begin that are those of Spring's schedulers
+     * @param dispatcher executes direct calls
+     * @param invoker recognizes the executor's own calls, which must not be dispatched again
+     * @param cluster supplies the view of the cluster
+     * @param mastership reports whether this node is the master
+     * @param durable stores durable calls
+     * @param schedulers the thread name prefixes of Spring's schedulers
      */
     public record Engine(
             Dispatcher dispatcher,
@@ -99,8 +103,8 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
         if (isManuallyScheduled(ha) && manuallyScheduled.add(task.name())) {
             log.warn(
-                    "Task {} is called by Spring's TaskScheduler. Each node that does so runs it: with HaSchedules it runs once in"
-                            + " the cluster",
+                    "Task {} is called by Spring's TaskScheduler, so it runs once for every node that schedules it."
+                            + " Use HaSchedules to run the task once per cluster",
                     task);
         }
         return call(task, invocation, ha);
@@ -124,8 +128,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 return defaultResult(task);
             }
             throw new TaskRejectedException(
-                    "Task " + task + " is for the role " + task.role() + " with offRole = REJECT, and node "
-                            + ha.cluster().view().self().id() + " has not that role",
+                    "Task " + task + " was not executed: it requires the role " + task.role()
+                            + " and has offRole = REJECT, but node "
+                            + ha.cluster().view().self().id() + " does not have that role.",
                     task.name(),
                     null);
         }
@@ -140,7 +145,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 : ha.dispatcher().call(task, invocation.getArguments());
     }
 
-    /** Whether a scheduler of Spring's has called what {@code @Scheduled} knows nothing of, and that calls the task itself. */
+    /** Returns whether a Spring scheduler calls the task directly, without {@code @Scheduled}. */
     private static boolean isManuallyScheduled(Engine ha) {
         String thread = Thread.currentThread().getName();
         for (String scheduler : ha.schedulers()) {
@@ -153,11 +158,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     private static TaskRejectedException blockingCallError(TaskDefinition task) {
         return new TaskRejectedException(
-                "Task " + task + " was not started: it was called on thread "
-                        + Thread.currentThread().getName() + ", which serves many requests and must not wait"
+                "Task " + task + " was not started: it was called on the non-blocking thread "
+                        + Thread.currentThread().getName() + ", which must not wait"
                         + (task.isDurable()
-                                ? " until a durable task is recorded. Call it on another thread, as with"
-                                : ". Let the method return a Mono or a CompletableFuture, or call it on another thread, as with")
+                                ? " until a durable task is stored. Call the task on another thread, for example with"
+                                : " for a result. Let the method return a Mono or a CompletableFuture, or call the task on"
+                                        + " another thread, for example with")
                         + " Mono.fromCallable(…).subscribeOn(Schedulers.boundedElastic()).",
                 task.name(),
                 null);
@@ -172,14 +178,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return known.orElse(null);
     }
 
-    /** A proxy may have no target now, such as that of a bean that lives only on the primary; but it knows its class. */
+    /**
+     * Returns the task of the invoked method, or null. A proxy may have no target, as for a {@code @PrimaryOnly} bean
+     * on a standby node; the target class is then read from the proxy.
+     */
     static @Nullable TaskDefinition taskOf(MethodInvocation invocation, Map<Method, TaskDefinition> tasks) {
         Object target = invocation.getThis();
         Class<?> type = target != null
                 ? target.getClass()
                 : invocation instanceof ProxyMethodInvocation own ? AopUtils.getTargetClass(own.getProxy()) : null;
         TaskDefinition task = tasks.get(AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
-        // What a repository's interface declares may be implemented by a class that has nothing to do with it.
+        // The target of a repository proxy may be a class that does not implement the repository's interface.
         return task != null ? task : tasks.get(invocation.getMethod());
     }
 

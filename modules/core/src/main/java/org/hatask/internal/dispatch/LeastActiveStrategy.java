@@ -7,8 +7,8 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Of two nodes drawn at random the one with fewer tasks in flight; the first drawn when both have as many. Two are compared
- * and not all, since what is known of other nodes is a little old: all callers would rush to the one that seemed idle.
+ * Picks two nodes at random and chooses the one with fewer tasks in flight, or the first on a tie. The load of other
+ * nodes is slightly out of date. If all nodes were compared, every caller would choose the same node.
  */
 final class LeastActiveStrategy implements Strategy {
 
@@ -16,8 +16,8 @@ final class LeastActiveStrategy implements Strategy {
     private final IntUnaryOperator random;
 
     /**
-     * @param load tasks in flight on a node, as far as known
-     * @param random gives a number from 0 up to, but without, its argument
+     * @param load returns the estimated number of tasks in flight on a node
+     * @param random returns a number from 0 (inclusive) to its argument (exclusive)
      */
     LeastActiveStrategy(ToDoubleFunction<Node> load, IntUnaryOperator random) {
         this.load = load;
@@ -40,7 +40,7 @@ final class LeastActiveStrategy implements Strategy {
     @Override
     public Scores scores(@Nullable String key, List<Node> candidates) {
         return new Scores(
-                "tasks in flight; of two nodes drawn at random the one with fewer is chosen",
+                "tasks in flight; the less loaded of two random nodes is chosen",
                 candidates.stream().map(load::applyAsDouble).toList());
     }
 }

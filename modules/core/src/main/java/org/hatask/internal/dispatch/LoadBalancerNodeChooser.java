@@ -15,12 +15,12 @@ import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Mono;
 
 /**
- * Leaves the choice to a strategy of Spring Cloud LoadBalancer, which is looked up once. Ours is asked directly; a user's own
- * through Spring's interface.
+ * Delegates the choice of a node to a Spring Cloud LoadBalancer strategy, which is looked up once. The built-in
+ * strategies are called directly, and a custom strategy through Spring's interface.
  */
 public final class LoadBalancerNodeChooser implements NodeChooser {
 
-    /** The name under which a user's own strategy is registered. */
+    /** The service id under which an application registers a custom strategy. */
     public static final String SERVICE_ID = "ha-task";
 
     private final Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer;
@@ -37,18 +37,19 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
             return Optional.of(candidates.get(0));
         }
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
-        return current instanceof TaskLoadBalancer ours
-                ? Optional.of(ours.choose(task.balance().strategy(), task.name(), key, candidates))
+        return current instanceof TaskLoadBalancer builtInBalancer
+                ? Optional.of(builtInBalancer.choose(task.balance().strategy(), task.name(), key, candidates))
                 : chooseWithCustom(
                         current, new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn));
     }
 
-    private static Optional<Node> chooseWithCustom(ReactiveLoadBalancer<ServiceInstance> own, BalancedCall call) {
+    private static Optional<Node> chooseWithCustom(ReactiveLoadBalancer<ServiceInstance> custom, BalancedCall call) {
         Response<ServiceInstance> response =
-                Mono.from(own.choose(new DefaultRequest<>(call))).toFuture().getNow(null);
+                Mono.from(custom.choose(new DefaultRequest<>(call))).toFuture().getNow(null);
         if (response == null) {
             throw new HaException("The load balancer strategy for '" + SERVICE_ID + "' ("
-                    + own.getClass().getName() + ") must answer at once, without waiting for anything");
+                    + custom.getClass().getName() + ") did not choose a node synchronously, so the call fails."
+                    + " Return a Mono that completes immediately.");
         }
         return response.getServer() instanceof CandidateInstance chosen ? Optional.of(chosen.node()) : Optional.empty();
     }
@@ -56,8 +57,8 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
     @Override
     public Ranking rank(TaskDefinition task, @Nullable String key, List<Node> candidates) {
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
-        return current instanceof TaskLoadBalancer ours
-                ? ours.rank(task.balance().strategy(), key, candidates)
+        return current instanceof TaskLoadBalancer builtInBalancer
+                ? builtInBalancer.rank(task.balance().strategy(), key, candidates)
                 : Ranking.unknown(current.getClass().getName(), candidates);
     }
 }

@@ -6,7 +6,7 @@ import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** The calling node itself while it is not busy, and what another strategy says otherwise. */
+/** Chooses the calling node unless that node is busy or not a candidate. Otherwise delegates to a fallback strategy. */
 final class LocalFirstStrategy implements Strategy {
 
     private final Predicate<Node> isSelf;
@@ -15,14 +15,14 @@ final class LocalFirstStrategy implements Strategy {
     private final Strategy fallback;
 
     /**
-     * @param load tasks in flight on a node
-     * @param busyFrom how many of them make this node busy
+     * @param load returns the number of tasks in flight on a node
+     * @param busyThreshold the number of tasks in flight at which this node counts as busy
      */
-    LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyFrom, Strategy otherwise) {
+    LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyThreshold, Strategy fallback) {
         this.isSelf = isSelf;
         this.load = load;
-        this.busyThreshold = busyFrom;
-        this.fallback = otherwise;
+        this.busyThreshold = busyThreshold;
+        this.fallback = fallback;
     }
 
     @Override
@@ -39,7 +39,7 @@ final class LocalFirstStrategy implements Strategy {
     public Scores scores(@Nullable String key, List<Node> candidates) {
         return new Scores(
                 "tasks in flight; this node is chosen while it has fewer than " + busyThreshold
-                        + ", then of two nodes drawn at random the one with fewer",
+                        + ", otherwise the less loaded of two random nodes",
                 candidates.stream().map(load::applyAsDouble).toList());
     }
 }

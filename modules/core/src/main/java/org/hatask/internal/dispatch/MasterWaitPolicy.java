@@ -8,29 +8,29 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 
-/** Whether a call that finds no master that takes it may hope for one. */
+/** Decides whether a call should wait when no master accepts the call. */
 @FunctionalInterface
 interface MasterWaitPolicy {
 
-    /** Where masters are elected there soon is one, unless the last that could be it stops. */
+    /** The policy for elected masters: wait, unless this node is stopping and no other node can become master. */
     MasterWaitPolicy ELECTED = view -> {
         Node self = view.self();
         boolean last = self.state() == NodeState.DRAINING
                 && view.masterNode().isEmpty()
                 && view.members().stream().noneMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
-        return last ? Optional.of("This node is about to stop, and no other node could be master.") : Optional.empty();
+        return last ? Optional.of("This node is stopping, and no other node can become master.") : Optional.empty();
     };
 
     /**
-     * Why no master is to be expected before an operator acts or the old one returns, in sentences that say what to do; empty
-     * where waiting makes sense.
+     * Returns why no master can be expected until an operator acts or the former master returns, in full sentences that
+     * include the remedy. Returns empty if the call should wait.
      */
     Optional<String> reasonNotToWait(ClusterView view);
 
     /**
-     * Where the operator alone decides.
+     * Returns the policy for a master that only an operator appoints.
      *
-     * @param gone whether a member is known not to come back, though its record still stands
+     * @param gone whether a member has terminated although its record still exists
      */
     static MasterWaitPolicy manual(Predicate<Node> gone) {
         return view -> {
@@ -40,8 +40,8 @@ interface MasterWaitPolicy {
             }
             String appointed = appointment.nodeId();
             if (appointed == null) {
-                return Optional.of("Nobody is master: " + appointment.demoted() + " was demoted by " + appointment.by()
-                        + " at " + appointment.at() + "." + remedy(view, ""));
+                return Optional.of("There is no master: " + appointment.demoted() + " was demoted by "
+                        + appointment.by() + " at " + appointment.at() + "." + remedy(view, ""));
             }
             Master master = view.master();
             if (master != null && !master.nodeId().equals(appointed)) {
@@ -49,7 +49,7 @@ interface MasterWaitPolicy {
             }
             Node node = view.member(appointed).orElse(null);
             if (node != null && master == null && appointment.hasFailedOn(node)) {
-                return Optional.of("The appointed master " + appointed + " could not take it up: "
+                return Optional.of("The appointed master " + appointed + " could not be promoted: "
                         + appointment.problem() + "." + remedy(view, ""));
             }
             boolean resigned = node != null && master == null && node.state() == NodeState.DRAINING;
@@ -59,8 +59,8 @@ interface MasterWaitPolicy {
             Master last = master != null ? master : view.formerMaster();
             String epoch = last != null && last.nodeId().equals(appointed) ? " of epoch " + last.epoch() : "";
             String state = node != null || view.masterlessSince() == null
-                    ? " cannot be reached."
-                    : " is gone since " + view.masterlessSince() + ", as far as this node knows.";
+                    ? " is unreachable."
+                    : " has been missing since " + view.masterlessSince() + ", as seen from this node.";
             return Optional.of("The appointed master " + appointed + epoch + state + remedy(view, appointed));
         };
     }
@@ -71,8 +71,8 @@ interface MasterWaitPolicy {
                 .map(Node::id)
                 .findFirst()
                 .orElse("<node>");
-        // Where the endpoint is, other nodes' included, is the user's choice: a whole command could only be guessed.
-        return (appointed.isEmpty() ? "" : " It is master again when it comes back under this id.")
+        // The application configures the address of the endpoint, so the message cannot contain a complete command.
+        return (appointed.isEmpty() ? "" : " That node becomes master again when it restarts with the same id.")
                 + " To promote another node: POST {\"action\": \"promote\", \"node\": \"" + candidate
                 + "\"} to the actuator endpoint 'ha' of any node (/actuator/ha unless configured otherwise).";
     }

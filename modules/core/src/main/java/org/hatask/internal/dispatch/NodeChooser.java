@@ -6,18 +6,23 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses one of several nodes that may all execute a task. Thread-safe and quick: it is asked for every attempt. */
+/**
+ * Chooses one of the nodes that may execute a task. Called for every attempt, so implementations must be fast and
+ * thread-safe.
+ */
 @FunctionalInterface
 public interface NodeChooser {
 
     /**
-     * @param key the call's key, or null where no parameter of the task is one
-     * @param candidates at least one
-     * @return one of them, or empty when the strategy wants none of them now
+     * Chooses a node.
+     *
+     * @param key the key of the call, or null if the task has no key parameter
+     * @param candidates at least one node
+     * @return one of the candidates, or empty if the strategy selects none
      */
     Optional<Node> choose(TaskDefinition task, @Nullable String key, List<Node> candidates);
 
-    /** How it sees the candidates now, for operators; changes nothing. */
+    /** Returns the current scores of the candidates, for the explain endpoint. Has no side effects. */
     default Ranking rank(TaskDefinition task, @Nullable String key, List<Node> candidates) {
         return Ranking.unknown(getClass().getName(), candidates);
     }

@@ -18,9 +18,9 @@ import org.hatask.internal.link.ReportListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many tasks are in flight on each node, as far as this one knows: its own calls exactly and at once, those of others
- * from the last heartbeat. A heartbeat counts our calls, too; they are recognized by their task ids, which begin with our
- * incarnation, and left out, since we know them better. Thread-safe, without locks.
+ * Estimates the number of tasks in flight on each node. This node's own calls are counted exactly. The calls of other
+ * nodes (the foreign load) come from the last heartbeat. A heartbeat also includes this node's calls, which are
+ * recognized by the prefix of their task ids and subtracted. Thread-safe and lock-free.
  */
 public final class NodeLoads implements ReportListener {
 
@@ -33,13 +33,13 @@ public final class NodeLoads implements ReportListener {
     private final Map<String, AtomicInteger> ownCalls = new ConcurrentHashMap<>();
     private final Map<String, ForeignLoad> foreignLoads = new ConcurrentHashMap<>();
 
-    /** What others have in flight on a node. */
+    /** The calls of other nodes that were in flight on a node at its last heartbeat. */
     private record ForeignLoad(double inFlight, long atNanos) {}
 
     /**
-     * @param self this node
-     * @param localInFlight tasks in flight on this node, of whatever caller
-     * @param heartbeat how often nodes report
+     * @param self supplies this node
+     * @param localInFlight supplies the number of tasks in flight on this node, from all callers
+     * @param heartbeat the interval between heartbeats
      */
     public NodeLoads(Supplier<Node> self, IntSupplier localInFlight, Duration heartbeat, LongSupplier nanoTime) {
         this.self = self;
@@ -48,7 +48,7 @@ public final class NodeLoads implements ReportListener {
         this.nanoTime = nanoTime;
     }
 
-    /** Counts an attempt on another node until its outcome is there. */
+    /** Counts an attempt on another node until the outcome arrives. */
     CompletableFuture<Outcome> track(Node node, CompletableFuture<Outcome> pending) {
         if (pending.isDone()) {
             return pending;
@@ -68,7 +68,7 @@ public final class NodeLoads implements ReportListener {
         foreignLoads.put(incarnation, new ForeignLoad(foreignLoad(report), nanoTime.getAsLong()));
     }
 
-    /** A long report is cut: what it names then stands for all. */
+    /** A report may list only some of the running tasks, so the listed tasks are treated as a sample. */
     private double foreignLoad(NodeReport report) {
         int named = report.running().size();
         if (named == 0) {
@@ -81,7 +81,7 @@ public final class NodeLoads implements ReportListener {
         return Math.max(0, report.inFlight() * (1 - (double) own / named));
     }
 
-    /** Tasks in flight on the node. */
+    /** Returns the estimated number of tasks in flight on the node. */
     double load(Node node) {
         if (node.isSameProcessAs(self.get())) {
             return localInFlight.getAsInt();
@@ -94,7 +94,7 @@ public final class NodeLoads implements ReportListener {
         return others == null || nanoTime.getAsLong() - others.atNanos() >= staleNanos ? 0 : others.inFlight();
     }
 
-    /** Forgets processes that are no members any more. */
+    /** Removes the counters of incarnations that are no longer members. */
     public void retainOnly(Collection<Node> members) {
         Set<String> incarnations = members.stream().map(Node::incarnation).collect(Collectors.toSet());
         ownCalls.keySet().retainAll(incarnations);

@@ -5,14 +5,12 @@ import java.util.function.IntUnaryOperator;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** Any node, all with the same probability. */
+/** Chooses a node at random, each with the same probability. */
 final class RandomStrategy implements Strategy {
 
     private final IntUnaryOperator random;
 
-    /**
-     * @param random gives a number from 0 up to, but without, its argument
-     */
+    /** @param random returns a number from 0 (inclusive) to its argument (exclusive) */
     RandomStrategy(IntUnaryOperator random) {
         this.random = random;
     }

@@ -5,22 +5,22 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a chooser sees candidates at this moment.
+ * The current scores of the candidates under one strategy.
  *
- * @param strategy its name
- * @param scoreMeaning what a score means, or null when there are none
- * @param ranks one for each candidate, in their order
+ * @param strategy the name of the strategy
+ * @param scoreMeaning a description of the scores, or null if there are no scores
+ * @param ranks one entry for each candidate, in the order of the candidates
  */
 record Ranking(String strategy, @Nullable String scoreMeaning, List<Rank> ranks) {
 
     /**
      * @param node the candidate
-     * @param score by the strategy, or null
-     * @param excluded why the strategy does not look at it, or null when it does
+     * @param score the score from the strategy, or null
+     * @param excluded why the strategy ignores the node, or null if the node is considered
      */
     record Rank(Node node, @Nullable Double score, @Nullable String excluded) {}
 
-    /** The ranking of a strategy that says nothing of itself. */
+    /** Returns a ranking without scores, for a custom strategy. */
     static Ranking unknown(String strategy, List<Node> candidates) {
         return new Ranking(
                 strategy,

@@ -1,14 +1,14 @@
 package org.hatask.internal.dispatch;
 
 /**
- * Rendezvous hashing (Thaler and Ravishankar 1998): each node gets a number from its id and a key, and the highest has the key. The
- * numbers of different nodes do not depend on each other, and are the same on every JVM.
+ * Rendezvous hashing (Thaler and Ravishankar 1998): each node gets a score from its id and a key, and the node with the
+ * highest score owns the key. The scores of different nodes are independent, and are the same on every JVM.
  */
 public final class Rendezvous {
 
     private Rendezvous() {}
 
-    /** Of a key, for {@link #score}: FNV-1a over the characters. */
+    /** Returns the FNV-1a hash of the characters, mixed for use in {@link #score}. */
     public static long hash(String text) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < text.length(); i++) {
@@ -17,7 +17,7 @@ public final class Rendezvous {
         return mix(hash);
     }
 
-    /** Evenly among all that there are. */
+    /** Returns the node's score for a key. Scores are uniformly distributed over all {@code long} values. */
     public static long score(long keyHash, String node) {
         return mix(keyHash ^ mix(hash(node)));
     }

@@ -8,12 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many attempts beyond the first this node's calls may make, all tasks together: a share of the calls, and a few every
- * second. When everything fails, the load is then multiplied by one plus the share and not by the number of attempts.
+ * Limits the retries of all tasks on this node to a share of the calls, plus a minimum number per second. When all
+ * calls fail, the load then grows by that share instead of being multiplied by {@code maxAttempts}.
  *
- * <p>A call costs one increment. The account is drawn up only when somebody wants an attempt, under this object's monitor:
- * the share is earned as if the calls since the last time had been spread evenly, and fades with a time constant of ten
- * seconds, so that a quiet hour does not pay for a storm. What is earned by the second can be saved for one second.
+ * <p>A call only increments a counter. The balance is updated when a retry is requested, under this object's monitor.
+ * The update assumes that the calls since the last update were evenly spread. Credit from calls decays with a time
+ * constant of ten seconds, so that an hour without failures does not allow a retry storm. Credit from time is capped at
+ * the amount of one second.
  */
 public final class RetryBudget {
 
@@ -33,8 +34,8 @@ public final class RetryBudget {
     private double earnedByTime;
 
     /**
-     * @param share attempts per call, 0.2 for 20 %
-     * @param perSecond attempts per second that are there without any call
+     * @param share the retries allowed per call, such as 0.2 for 20 %
+     * @param perSecond the retries allowed per second, regardless of the number of calls
      */
     public RetryBudget(double share, int perSecond, LongSupplier nanoTime) {
         this.share = share;
@@ -45,18 +46,17 @@ public final class RetryBudget {
         this.earnedByTime = perSecond;
     }
 
-    /** A call began. */
     void recordCall() {
         calls.increment();
     }
 
-    /** Pays for another attempt at once; false, and counted, when that is not possible. */
+    /** Takes the credit for one retry. Returns false and counts a denial if there is not enough credit. */
     boolean tryAcquire() {
-        boolean taken = acquireNow();
-        if (!taken) {
+        boolean acquired = acquireNow();
+        if (!acquired) {
             deny();
         }
-        return taken;
+        return acquired;
     }
 
     private synchronized boolean acquireNow() {
@@ -65,7 +65,7 @@ public final class RetryBudget {
             earnedByCalls -= 1;
             return true;
         }
-        // The rest of the calls' share and of the second's may make a whole together.
+        // The two kinds of credit together may be enough for one retry.
         if (earnedByTime >= 1 - earnedByCalls) {
             earnedByTime -= 1 - earnedByCalls;
             earnedByCalls = 0;
@@ -75,9 +75,9 @@ public final class RetryBudget {
     }
 
     /**
-     * Pays for another attempt from what will be earned by the second.
+     * Takes the credit for one retry, borrowing from future per-second credit if necessary.
      *
-     * @return when the attempt may be made, at most {@code atMost} from now; negative, and counted, when it cannot be
+     * @return the delay before the retry, at most {@code atMost}; negative if the retry is denied
      */
     Duration reserve(Duration atMost) {
         Duration wait = reserveNow(atMost);
@@ -106,8 +106,8 @@ public final class RetryBudget {
         long last = warnedNanos.get();
         if (now - last >= 0 && warnedNanos.compareAndSet(last, now + WARNING_PAUSE_NANOS)) {
             log.warn(
-                    "The retry budget of this node ({}) is used up; {} attempts were not made since the start. Many calls fail at the"
-                            + " moment: /actuator/ha/tasks counts them",
+                    "The retry budget of this node ({}) is exhausted because many calls are failing; {} retries"
+                            + " were denied since startup. See /actuator/ha/tasks for the failing tasks",
                     this,
                     denied.sum());
         }
@@ -117,29 +117,29 @@ public final class RetryBudget {
         long now = nanoTime.getAsLong();
         double seconds = Math.max(0, now - countedNanos) / 1e9;
         long called = calls.sum();
-        double fading = seconds / DECAY_SECONDS;
-        double left = Math.exp(-fading);
-        double kept = fading < 1e-6 ? 1 : (1 - left) / fading;
+        double decay = seconds / DECAY_SECONDS;
+        double left = Math.exp(-decay);
+        double kept = decay < 1e-6 ? 1 : (1 - left) / decay;
         earnedByCalls = earnedByCalls * left + share * (called - countedCalls) * kept;
         earnedByTime = Math.min(perSecond, earnedByTime + perSecond * seconds);
         countedCalls = called;
         countedNanos = now;
     }
 
-    /** How many attempts were not made for want of budget. */
+    /** Returns how many retries were denied since startup. */
     public long denied() {
         return denied.sum();
     }
 
-    /** How many attempts it would pay for now. */
+    /** Returns how many retries the budget allows now. */
     public synchronized double available() {
         refill();
         return Math.max(0, earnedByCalls + earnedByTime);
     }
 
-    /** The budget in messages. */
+    /** Describes the configured budget, for messages. */
     @Override
     public String toString() {
-        return Math.round(share * 1000) / 10.0 + " % of the calls, at least " + (int) perSecond + " a second";
+        return Math.round(share * 1000) / 10.0 + " % of the calls, at least " + (int) perSecond + " per second";
     }
 }

@@ -7,7 +7,7 @@ import org.hatask.RemoteTaskException;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
 
-/** Whether an attempt is worth another one, and after which pause. Immutable. */
+/** Decides whether a failed attempt is retried, and after which pause. Immutable. */
 public final class RetryPolicy {
 
     private final RetrySettings settings;
@@ -19,7 +19,7 @@ public final class RetryPolicy {
     }
 
     private static IntervalFunction pauses(RetrySettings settings) {
-        // Resilience4j's functions want at least a millisecond.
+        // Resilience4j's interval functions require at least one millisecond.
         Duration delay = max(settings.delay(), Duration.ofMillis(1));
         Duration maxDelay = max(settings.maxDelay(), delay);
         return settings.jitter() == 0
@@ -32,26 +32,26 @@ public final class RetryPolicy {
         return a.compareTo(b) >= 0 ? a : b;
     }
 
-    /** Whether the method may be started once more after this many attempts. */
+    /** Returns whether another attempt is allowed after this number of attempts. */
     boolean allowsAnother(int attempts) {
         return attempts < settings.maxAttempts();
     }
 
-    /** Whether the failure is of a kind that another attempt may mend. */
+    /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */
     public boolean covers(Outcome.Failed failed) {
         return !matches(settings.noRetryFor(), failed)
                 && (settings.retryFor().isEmpty() || matches(settings.retryFor(), failed));
     }
 
     /**
-     * Whether an unknown outcome, which reaches the caller as {@code error}, may be followed by another attempt. It may
-     * unless that is excluded by name: {@code retryFor} speaks of what the method throws.
+     * Returns whether an unknown outcome, which the caller would see as {@code error}, may be retried. Only
+     * {@code noRetryFor} is checked, because {@code retryFor} lists exceptions of the task's method.
      */
     public boolean covers(Throwable error) {
         return settings.noRetryFor().stream().noneMatch(type -> type.isInstance(error));
     }
 
-    /** The pause after this many failed attempts. */
+    /** Returns the pause after this number of failed attempts. */
     public Duration pauseAfter(int attempts) {
         return settings.delay().isZero() ? Duration.ZERO : Duration.ofMillis(pauses.apply(attempts));
     }

@@ -13,12 +13,12 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** Which members may execute a task of a role. */
+/** Determines which members may execute a task, and describes why the others may not. */
 public final class RoleRouter {
 
     private RoleRouter() {}
 
-    /** The candidates, ordered by id; empty when there is none at the moment. */
+    /** Returns the members that have the role and accept calls, ordered by id. The list may be empty. */
     static List<Node> candidates(ClusterView view, Role role, Partition partition) {
         return filter(view.members(), node -> acceptsCalls(node, role) && hasRole(view, node, role, partition));
     }
@@ -51,9 +51,9 @@ public final class RoleRouter {
     }
 
     /**
-     * Whether a task of this role is for the node.
+     * Returns whether the node may execute tasks of this role.
      *
-     * @param partition whose master executes it, if it is for one
+     * @param partition the partition of the call; used only for {@code MASTER} tasks
      */
     public static boolean hasRole(ClusterView view, Node node, Role role, Partition partition) {
         return switch (role) {
@@ -63,42 +63,44 @@ public final class RoleRouter {
         };
     }
 
-    /** Why a member may not execute the task, as the end of a sentence; null when it may. */
+    /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     static @Nullable String exclusionReason(ClusterView view, Node node, TaskDefinition task, Partition partition) {
         if (!node.acceptsTasks()) {
-            return "it executes no tasks (ha.node.accepts-tasks=false, or no link can come in: its log says why)";
+            return "the node does not accept tasks (ha.node.accepts-tasks=false, or it cannot accept links; see"
+                    + " its log)";
         }
         if (!acceptsCalls(node, task.role())) {
-            return "its state is " + node.state();
+            return "the node's state is " + node.state();
         }
         String wrongRole =
                 switch (task.role()) {
                     case MASTER ->
                         view.isMaster(node, partition)
                                 ? null
-                                : "it is not the master of " + partition + ", and the task is for that one";
-                    case WORKER -> view.isMaster(node) ? "it is the master, and the task is for workers" : null;
+                                : "the task requires the master of " + partition + ", and the node is not that master";
+                    case WORKER ->
+                        view.isMaster(node) ? "the task requires a worker, and the node is the master" : null;
                     case ANY -> null;
                 };
         return wrongRole != null
                 ? wrongRole
                 : node.findIncompatibility(task.nameOn(node), task.signature())
-                        .map(lack -> "it " + lack)
+                        .map(incompatibility -> "the node " + incompatibility)
                         .orElse(null);
     }
 
-    /** Those of the candidates that can execute the task, as far as their records tell. */
+    /** Returns the candidates whose records declare the task with a matching signature. */
     static List<Node> compatible(List<Node> candidates, TaskDefinition task) {
         return filter(candidates, node -> node.findIncompatibility(task.nameOn(node), task.signature())
                 .isEmpty());
     }
 
-    /** The list itself when all are kept: so it is as a rule, and every call asks. */
-    private static List<Node> filter(List<Node> nodes, Predicate<Node> which) {
+    /** Returns the same list if all nodes match. That is the usual case, and avoids an allocation in every call. */
+    private static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
         List<Node> kept = null;
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
-            boolean keeps = which.test(node);
+            boolean keeps = condition.test(node);
             if (!keeps && kept == null) {
                 kept = new ArrayList<>(nodes.subList(0, i));
             } else if (keeps && kept != null) {
@@ -108,24 +110,25 @@ public final class RoleRouter {
         return kept == null ? nodes : kept;
     }
 
-    /** What the candidates lack for the task, as words for a message; empty when all may execute it. */
+    /** Describes why candidates are incompatible with the task. Returns an empty string if all are compatible. */
     static String describeIncompatibilities(
             ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
         return candidates.stream()
                 .flatMap(node -> node.findIncompatibility(task.nameOn(node), task.signature()).stream()
-                        .map(lack ->
-                                (view.isMaster(node, partition) ? "the master " : "node ") + node.id() + " " + lack))
+                        .map(incompatibility -> (view.isMaster(node, partition) ? "the master " : "node ") + node.id()
+                                + " " + incompatibility))
                 .collect(Collectors.joining(", "));
     }
 
-    /** Why there is no candidate, and what the operator can do, as a sentence. */
+    /** Describes in full sentences why there is no candidate, with a remedy if there is one. */
     static String describeNoCandidate(ClusterView view, Role role, Partition partition) {
         if (view.members().isEmpty()) {
-            return "This node has not joined the cluster: see the log and /actuator/health for the state of ZooKeeper.";
+            return "This node has not joined the cluster. See the log and /actuator/health for the state of the"
+                    + " coordination store.";
         }
         String members = view.members().stream()
                 .map(node -> node.id() + " " + (view.isMaster(node) ? "(master, " : "(worker, ")
-                        + (node.acceptsTasks() ? node.state().toString() : "takes no tasks") + ")")
+                        + (node.acceptsTasks() ? node.state().toString() : "accepts no tasks") + ")")
                 .reduce((a, b) -> a + ", " + b)
                 .orElse("none");
         if (!partition.isCluster()) {
@@ -136,8 +139,8 @@ public final class RoleRouter {
             }
             Assignment.Leader master = view.assignment().state(partition).master();
             return (master == null
-                            ? "Nobody is master of " + partition
-                            : "The master of " + partition + ", " + master.nodeId() + ", takes no tasks at the moment")
+                            ? "There is no master of " + partition
+                            : "The master of " + partition + ", " + master.nodeId() + ", is not accepting tasks")
                     + ". Members: " + members + ".";
         }
         return switch (role) {
@@ -145,9 +148,9 @@ public final class RoleRouter {
                 view.master() == null
                         ? "No master is elected. Members: " + members + "."
                         : "The master " + view.master().nodeId() + " of epoch "
-                                + view.master().epoch() + " takes no tasks at the moment. Members: " + members + ".";
-            case WORKER -> "No worker takes tasks; members: " + members + ". Start another node.";
-            case ANY -> "No member takes tasks; members: " + members + ".";
+                                + view.master().epoch() + " is not accepting tasks. Members: " + members + ".";
+            case WORKER -> "No worker is accepting tasks. Members: " + members + ". Start another node.";
+            case ANY -> "No member is accepting tasks. Members: " + members + ".";
         };
     }
 }

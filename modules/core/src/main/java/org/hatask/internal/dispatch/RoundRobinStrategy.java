@@ -9,17 +9,16 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Each node in turn. Every task has its own turn: with one for all, two tasks that are called alternately would each always
- * meet the same half of the nodes. Turns begin anywhere, so that not all nodes of a cluster begin with the same one.
+ * Chooses each node in turn. Every task has its own counter: with a shared counter, two tasks that are called
+ * alternately would each use only half of the nodes. A counter starts at a random value, so that not all callers start
+ * with the same node.
  */
 final class RoundRobinStrategy implements Strategy {
 
     private final IntUnaryOperator random;
     private final Map<String, AtomicInteger> turns = new ConcurrentHashMap<>();
 
-    /**
-     * @param random gives a number from 0 up to, but without, its argument
-     */
+    /** @param random returns a number from 0 (inclusive) to its argument (exclusive) */
     RoundRobinStrategy(IntUnaryOperator random) {
         this.random = random;
     }

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 
 /**
- * Stands before a bean that is behind a scoped proxy and has scheduled tasks. Spring's scheduler holds this bean itself, not
- * the proxy with the dispatch; so a firing is sent back there, and comes again as the execution that it has become.
+ * Intercepts the scheduled tasks of a bean behind a scoped proxy. Spring's scheduler calls the bean directly and so
+ * bypasses the dispatch, which is on the scoped proxy. This interceptor redirects the firing to that proxy. The
+ * executor's later call of the method passes through.
  */
 public final class ScopedFiringInterceptor implements MethodInterceptor {
 

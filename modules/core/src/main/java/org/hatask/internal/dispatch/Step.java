@@ -7,32 +7,25 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.jspecify.annotations.Nullable;
 
-/** What an {@link Execution} wants done next. */
+/** The next action that an {@link Execution} requests from the {@link Dispatcher}. */
 sealed interface Step {
 
-    /**
-     * Make this attempt on this node and tell the execution what became of it.
-     *
-     * @param node where
-     * @param attempt what
-     */
+    /** Send the attempt to the node, and report the outcome to the execution. */
     record SendAttempt(Node node, Attempt attempt) implements Step {}
 
     /**
-     * Ask the node what became of this attempt and tell the execution.
+     * Query the node for the outcome of an attempt that was already sent, and report the result to the execution.
      *
-     * @param node where it was sent
-     * @param attempt what
-     * @param callId by which the node knows it
+     * @param callId the id of the attempt on that node
      */
     record QueryOutcome(Node node, Attempt attempt, long callId) implements Step {}
 
     /**
-     * Wait, then ask again.
+     * Wait, then request the next step.
      *
-     * @param wake ends the wait early when it completes
-     * @param atMost longest wait
-     * @param obstacle why no node takes the call; null for a mere pause
+     * @param wake ends the wait early by completing
+     * @param atMost the longest time to wait
+     * @param obstacle why no node accepts the call; null for a plain pause
      */
     record Wait(
             CompletableFuture<?> wake,
@@ -40,24 +33,16 @@ sealed interface Step {
             @Nullable Obstacle obstacle) implements Step {}
 
     /**
-     * What keeps a call from being executed.
+     * The reason why a call is waiting for a node.
      *
-     * @param sinceNanos since when it looks for a node
-     * @param reason put into words when somebody asks, on any thread
+     * @param sinceNanos when the search for a node started
+     * @param reason builds the description on demand, on any thread
      */
     record Obstacle(long sinceNanos, Supplier<String> reason) {}
 
-    /**
-     * Finished.
-     *
-     * @param value the result
-     */
+    /** Finish the call with this result. */
     record Return(@Nullable Object value) implements Step {}
 
-    /**
-     * Finished.
-     *
-     * @param error what the caller gets to see
-     */
+    /** Finish the call with this exception. */
     record Throw(Throwable error) implements Step {}
 }

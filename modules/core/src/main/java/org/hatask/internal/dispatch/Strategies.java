@@ -12,8 +12,8 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The built-in strategies, and the preference for the own zone that precedes all of them but the consistent hash: that one
- * must answer the same on every node. Thread-safe.
+ * Holds the built-in strategies, and applies the preference for this node's zone before them. The consistent hash
+ * ignores zones, because all nodes must choose the same node for a key. Thread-safe.
  */
 public final class Strategies {
 
@@ -22,11 +22,11 @@ public final class Strategies {
     private final Map<Balance, Strategy> strategies = new EnumMap<>(Balance.class);
 
     /**
-     * @param self this node
-     * @param loads tasks in flight
-     * @param localThreads tasks in flight from which on this node is busy
-     * @param preferZone whether nodes of this node's zone come first
-     * @param random gives a number from 0 up to, but without, its argument; thread-safe
+     * @param self supplies this node
+     * @param loads estimates the tasks in flight on each node
+     * @param localThreads the number of tasks in flight at which this node counts as busy
+     * @param preferZone whether nodes in this node's zone are preferred
+     * @param random returns a number from 0 (inclusive) to its argument (exclusive); must be thread-safe
      */
     public Strategies(
             Supplier<Node> self, NodeLoads loads, int localThreads, boolean preferZone, IntUnaryOperator random) {
@@ -44,13 +44,13 @@ public final class Strategies {
                         node -> node.isSameProcessAs(self.get()), loads::load, localThreads, leastActive));
     }
 
-    /** Chooses one of the candidates, of which there is at least one. */
+    /** Chooses one of the candidates. The list must not be empty. */
     Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
         List<Node> near = inZone(balance, candidates);
         return near.size() == 1 ? near.get(0) : strategy(balance).choose(task, key, near);
     }
 
-    /** The candidates among which the strategy chooses: those of this node's zone while there are any. */
+    /** Returns the candidates in the preferred zone, or all candidates if that zone has none. */
     private List<Node> inZone(Balance balance, List<Node> candidates) {
         String zone = zone(balance);
         if (zone == null) {
@@ -65,22 +65,25 @@ public final class Strategies {
         return near.isEmpty() ? candidates : near;
     }
 
-    /** The zone whose nodes come first with this strategy, or null. */
+    /** Returns the zone that is preferred with this strategy, or null. */
     private @Nullable String zone(Balance balance) {
         return preferZone && balance != Balance.CONSISTENT_HASH ? self.get().zone() : null;
     }
 
-    /** How it sees the candidates now, for operators. */
+    /** Returns the current scores of the candidates, for the explain endpoint. */
     Ranking rank(Balance balance, @Nullable String key, List<Node> candidates) {
         List<Node> near = inZone(balance, candidates);
         Strategy.Scores scores = strategy(balance).scores(key, near);
         List<Ranking.Rank> ranks = new ArrayList<>();
         for (Node node : candidates) {
-            int place = near.indexOf(node);
+            int index = near.indexOf(node);
             ranks.add(
-                    place >= 0
-                            ? new Ranking.Rank(node, scores.values().get(place), null)
-                            : new Ranking.Rank(node, null, "another zone; nodes of " + zone(balance) + " come first"));
+                    index >= 0
+                            ? new Ranking.Rank(node, scores.values().get(index), null)
+                            : new Ranking.Rank(
+                                    node,
+                                    null,
+                                    "the node is in another zone; nodes in zone " + zone(balance) + " are preferred"));
         }
         return new Ranking(balance.name().toLowerCase(Locale.ROOT).replace('_', '-'), scores.meaning(), ranks);
     }

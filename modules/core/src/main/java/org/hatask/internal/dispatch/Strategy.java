@@ -4,31 +4,33 @@ import java.util.List;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** One way to choose among nodes. Thread-safe, never blocks for long. */
+/** An algorithm that chooses among nodes. Implementations are thread-safe and do not block for long. */
 interface Strategy {
 
     /**
-     * @param task name of the task
-     * @param key the call's key, where the task has one
-     * @param candidates at least one
+     * Chooses one of the candidates.
+     *
+     * @param task the name of the task
+     * @param key the key of the call, or null if the task has no key
+     * @param candidates at least one node
      */
     Node choose(String task, @Nullable String key, List<Node> candidates);
 
     /**
-     * What the strategy would go by now, for an operator. Asking changes nothing.
+     * Returns the values on which a choice would be based now, for the explain endpoint. Has no side effects.
      *
-     * @param key null asks for keys in general
-     * @return a score for each candidate, in their order
+     * @param key the key of a call, or null for calls in general
+     * @return one score for each candidate, in the order of the candidates
      */
     Scores scores(@Nullable String key, List<Node> candidates);
 
     /**
-     * @param meaning what a score means
-     * @param values one for each candidate
+     * @param meaning a description of the scores
+     * @param values one score for each candidate
      */
     record Scores(String meaning, List<Double> values) {
 
-        /** Every candidate gets the part that its share has in all shares. */
+        /** Returns the weights as fractions of their sum. */
         static Scores shares(List<Double> shares) {
             double sum = shares.stream().mapToDouble(Double::doubleValue).sum();
             return new Scores(

@@ -2,24 +2,26 @@ package org.hatask.internal.dispatch;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Makes ids of executions: unique in the cluster for all time, and telling whose call it is. Thread-safe. */
+/**
+ * Generates the ids of calls. An id starts with the caller's incarnation, so ids never repeat in a cluster.
+ * Thread-safe.
+ */
 final class TaskIds {
 
     private final String prefix;
     private final AtomicLong last = new AtomicLong();
 
-    /** @param incarnation of this process */
+    /** @param incarnation the incarnation of this node */
     TaskIds(String incarnation) {
         this.prefix = prefix(incarnation);
     }
 
-    /** The id of the next call. */
     String next() {
-        // Not by a plus: the builder that becomes of it grows, and is copied, on the way of every call.
+        // Faster than the + operator, whose StringBuilder would grow and be copied in every call.
         return prefix.concat(Long.toString(last.incrementAndGet()));
     }
 
-    /** How the ids of its calls begin. */
+    /** Returns the prefix of all ids that this incarnation generates. */
     static String prefix(String incarnation) {
         return incarnation + "-";
     }

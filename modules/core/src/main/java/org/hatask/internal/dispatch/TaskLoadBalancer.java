@@ -30,7 +30,7 @@ public final class TaskLoadBalancer implements ReactorServiceInstanceLoadBalance
                         : new EmptyResponse());
     }
 
-    /** The same without the detour over Spring's types. */
+    /** Chooses a node directly, without the conversion to Spring Cloud's types. */
     Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
         return strategies.choose(balance, task, key, candidates);
     }

@@ -10,14 +10,14 @@ import org.hatask.internal.execute.RecentDurations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the calls of one task made on this node, keeps the durations of the last ones, and knows those that wait for a node.
- * Thread-safe, without locks. Times are those of the monotonic clock.
+ * Collects statistics on the calls of one task from this node: counts, recent durations, and the calls that are waiting
+ * for a node. Times come from the monotonic clock. Thread-safe and lock-free.
  */
 public final class TaskStatistics {
 
     private static final int KEPT = 1024;
 
-    /** The rate is that of the last one to two of these. */
+    /** The call rate is measured over the last one to two windows. */
     private static final long WINDOW_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final LongAdder calls = new LongAdder();
@@ -26,7 +26,7 @@ public final class TaskStatistics {
     private final RecentDurations last = new RecentDurations(KEPT);
     private final Map<CompletableFuture<?>, Step.Obstacle> obstacles = new ConcurrentHashMap<>();
 
-    /** Calls begin a window themselves, so that no timer is needed. Two that do so at once write nearly the same. */
+    /** A finishing call starts the next window, so no timer is needed. Racing calls write almost the same value. */
     private volatile @Nullable RateWindows windows;
 
     private record RateWindow(long beginNanos, long callsBefore) {}
@@ -49,13 +49,12 @@ public final class TaskStatistics {
         last.add(tookNanos);
     }
 
-    /** A call finds no node, and looks again when it is woken. */
+    /** Counts a call as waiting for a node until {@code woken} completes. */
     void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> woken) {
         obstacles.put(woken, obstacle);
         woken.whenComplete((done, error) -> obstacles.remove(woken));
     }
 
-    /** The figures at this moment. */
     Snapshot snapshot(long now) {
         RecentDurations.SortedDurations durations = last.sorted();
         BlockedCalls blocked = obstacles.values().stream()
@@ -87,13 +86,13 @@ public final class TaskStatistics {
     }
 
     /**
-     * @param calls finished calls
-     * @param perSecond of these, in the last three to six seconds
-     * @param failures calls that ended in an exception
-     * @param retries attempts beyond the first of a call
-     * @param p50 median duration of the last calls, or null before the first
-     * @param p99 99th percentile of the last calls, or null before the first
-     * @param blocked calls that wait for a node now, or null
+     * @param calls the number of finished calls
+     * @param perSecond the finished calls per second, over the last three to six seconds
+     * @param failures the number of calls that threw an exception
+     * @param retries the number of attempts after the first attempt of a call
+     * @param p50 the median duration of recent calls, or null before the first call
+     * @param p99 the 99th percentile of these durations, or null before the first call
+     * @param blocked the calls that are waiting for a node, or null if there are none
      */
     public record Snapshot(
             long calls,
@@ -105,9 +104,9 @@ public final class TaskStatistics {
             @Nullable BlockedCalls blocked) {}
 
     /**
-     * @param calls how many wait
-     * @param longest for how long the first of them has
-     * @param reason why that one does
+     * @param calls the number of waiting calls
+     * @param longest how long the oldest call has been waiting
+     * @param reason why the oldest call is waiting
      */
     public record BlockedCalls(int calls, Duration longest, String reason) {}
 }

@@ -10,9 +10,9 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Each node in turn, as often as its weight says, and mixed well: the smooth weighted round robin of nginx. Before every
- * choice each candidate gains its weight in credit; the richest is chosen and pays what all have gained. The monitor of a
- * task's credits guards them.
+ * Implements the smooth weighted round robin of nginx. Before every choice, each candidate gains its weight as credit.
+ * The candidate with the most credit is chosen, and loses the sum of all weights. The credits of a task are guarded by
+ * the monitor of their map.
  */
 final class WeightedStrategy implements Strategy {
 
@@ -30,25 +30,25 @@ final class WeightedStrategy implements Strategy {
     }
 
     private static Node choose(Map<String, Long> credits, List<Node> candidates) {
-        Node richest = candidates.get(0);
-        long most = Long.MIN_VALUE;
-        long gained = 0;
+        Node chosen = candidates.get(0);
+        long highestCredit = Long.MIN_VALUE;
+        long totalWeight = 0;
         for (Node node : candidates) {
             long credit = credits.merge(node.incarnation(), (long) node.weight(), Long::sum);
-            gained += node.weight();
-            if (credit > most) {
-                most = credit;
-                richest = node;
+            totalWeight += node.weight();
+            if (credit > highestCredit) {
+                highestCredit = credit;
+                chosen = node;
             }
         }
-        credits.merge(richest.incarnation(), -gained, Long::sum);
+        credits.merge(chosen.incarnation(), -totalWeight, Long::sum);
         if (credits.size() > 2 * candidates.size() + 16) {
-            // Most of them are processes that are gone.
+            // Most entries belong to incarnations that have left the cluster.
             Set<String> present = new HashSet<>();
             candidates.forEach(node -> present.add(node.incarnation()));
             credits.keySet().retainAll(present);
         }
-        return richest;
+        return chosen;
     }
 
     @Override

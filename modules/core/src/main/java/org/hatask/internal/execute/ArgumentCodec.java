@@ -3,65 +3,77 @@ package org.hatask.internal.execute;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns arguments, results and errors into JSON and back, for other nodes and for records. Every node must do it in the same way.
- * Thread-safe.
+ * Serializes arguments, results and exceptions to JSON and back, for other nodes and for the task store. All nodes must
+ * use the same format. Thread-safe.
  */
 public interface ArgumentCodec {
 
     /**
-     * @param arguments one for every parameter of the task
-     * @throws org.hatask.TaskArgumentException when one cannot travel
+     * Serializes the arguments of a call.
+     *
+     * @param arguments one value for each parameter of the task
+     * @throws org.hatask.TaskArgumentException if an argument is not serializable
      */
     byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments);
 
     /**
-     * @throws CodecException when they do not fit the declared types
+     * Deserializes the arguments of a call.
+     *
+     * @throws CodecException if the arguments do not match the declared types
      */
     @Nullable
     Object[] readArguments(TaskDefinition task, byte[] json);
 
-    /** Never fails: what cannot travel is replaced by a note that says so, see {@link #writeLostResult}. */
+    /**
+     * Serializes a result, and never throws. A result that is not serializable is replaced as by
+     * {@link #writeLostResult}.
+     */
     byte[] writeResult(TaskDefinition task, @Nullable Object result);
 
     /**
-     * Writes that the method returned and what it returned is lost.
+     * Writes a marker for a method that has returned, but whose result cannot be delivered.
      *
-     * @param why as the message of the exception that reading it ends with
+     * @param why the message of the exception that {@link #readResult} throws for this marker
      */
     byte[] writeLostResult(String why);
 
     /**
-     * @throws org.hatask.TaskResultException when it is lost, or does not fit the declared type
+     * Deserializes a result.
+     *
+     * @throws org.hatask.TaskResultException if the result was lost or does not match the declared type
      */
     @Nullable
     Object readResult(TaskDefinition task, byte[] json);
 
     /**
-     * Writes what a durable task keeps for its next attempt.
+     * Serializes the checkpoint that a durable task saves for its next attempt.
      *
-     * @throws CodecException when it cannot be written
+     * @throws CodecException if the value is not serializable
      */
     byte[] writeCheckpoint(TaskDefinition task, Object value);
 
     /**
-     * @throws CodecException when it does not fit the type
+     * Deserializes a checkpoint.
+     *
+     * @throws CodecException if the checkpoint does not match the type
      */
     <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type);
 
-    /** Writes an exception with its fields and causes, as far as they can travel. Never fails. */
+    /** Serializes an exception with those of its fields and causes that are serializable. Never throws. */
     byte[] writeError(TaskDefinition task, Outcome.Failed failure);
 
     /**
-     * Makes the exception again, where this node has its class, else a {@link org.hatask.RemoteTaskException}.
+     * Recreates an exception, or creates a {@link org.hatask.RemoteTaskException} if this node lacks the exception's
+     * class.
      *
-     * @param nodeId the node that executed the task; its stack trace says so
-     * @throws CodecException when the bytes are no error
+     * @param nodeId the node that executed the task, which is named in the stack trace
+     * @throws CodecException if the bytes are not a serialized exception
      */
     Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId);
 
     /**
-     * Whether caller and method may hold one and the same object: nobody can change it, and it could travel for certain. All else is
-     * written and read also on its own node.
+     * Returns whether the value is immutable and certainly serializable, so that the caller and the method may share
+     * the object. All other values are copied, even in a local call.
      */
     boolean isImmutable(@Nullable Object value);
 }

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface ArgumentSource extends Supplier<@Nullable Object[]> {
 
-    /** Returns a hash that tells the calls of one task apart. Called only during a drain; see {@link CallEstimates}. */
+    /**
+     * Returns a hash that distinguishes the calls of one task. Called only during a drain; see {@link CallEstimates}.
+     */
     default int hash() {
         return 0;
     }

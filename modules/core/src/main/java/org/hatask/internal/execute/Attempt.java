@@ -3,17 +3,17 @@ package org.hatask.internal.execute;
 import org.hatask.internal.cluster.Partition;
 
 /**
- * One try of an execution on one node.
+ * One try to execute a call on one node.
  *
- * @param task the task
- * @param taskId id of the execution, the same for all its attempts
- * @param number from 1
- * @param partition whose master executes it; the cluster's where it is for no group
- * @param epoch the epoch under which a task for the master runs; 0 for the others
- * @param deadlineNanos when it must be over, on this process's {@link System#nanoTime()}
- * @param callerNode id of the node whose call it is
- * @param callerContext what its caller's {@link CallerContext} has captured; empty for nothing
- * @param trace to which it belongs
+ * @param task the task to execute
+ * @param taskId the id of the call, which is the same for all of its attempts
+ * @param number the number of the attempt, starting at 1
+ * @param partition the partition whose master executes the attempt; {@link Partition#CLUSTER} if the task has no group
+ * @param epoch the epoch under which a {@code MASTER} task runs; 0 for other tasks
+ * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}
+ * @param callerNode the id of the calling node
+ * @param callerContext the result of {@link CallerContext#capture} on the caller's thread; may be empty
+ * @param trace the trace to which the attempt belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
  */
 public record Attempt(
@@ -42,12 +42,12 @@ public record Attempt(
         this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, 0);
     }
 
-    /** One that is for no group and belongs to no trace. */
+    /** Creates an attempt without a group, a caller context or a trace. */
     public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
         this(task, taskId, number, Partition.CLUSTER, epoch, deadlineNanos, callerNode, "", Trace.NONE);
     }
 
-    /** The same, as part of a trace. */
+    /** Returns this attempt as part of the given trace. */
     public Attempt withTrace(Trace other) {
         return other == trace
                 ? this
@@ -55,7 +55,7 @@ public record Attempt(
                         task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth);
     }
 
-    /** The attempt in messages. */
+    /** Returns the task name, the id and the attempt number, for messages. */
     @Override
     public String toString() {
         return task.name() + " " + taskId + "#" + number;

@@ -16,17 +16,17 @@ import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.util.ClassUtils;
 
 /**
- * How a node is chosen for a task.
+ * The settings that determine how a node is chosen for a task.
  *
  * @param strategy never {@link Balance#DEFAULT}
- * @param keyParameter index of the parameter marked with {@link BalanceKey} or {@link MasterKey}, or {@link #NO_KEY}
+ * @param keyParameter the index of the parameter with {@link BalanceKey} or {@link MasterKey}, or {@link #NO_KEY}
  */
 public record BalanceSettings(Balance strategy, int keyParameter) {
 
-    /** No parameter is marked. */
+    /** The value of {@code keyParameter} for a task without a key. */
     public static final int NO_KEY = -1;
 
-    /** Types whose text is fixed by their specification, so that all nodes compute the same one. */
+    /** Types whose string form is fixed by their specification, so that all nodes compute the same key. */
     private static final Set<Class<?>> KEY_TYPES = Set.of(
             Boolean.class,
             Character.class,
@@ -41,12 +41,12 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
             UUID.class,
             URI.class);
 
-    /** The key among the arguments of a call; null where the task has none. */
+    /** Returns the key of a call with these arguments, or null if the task has no key. */
     public @Nullable String key(@Nullable Object[] arguments) {
         return keyParameter == NO_KEY ? null : key(arguments[keyParameter]);
     }
 
-    /** The text of an argument that is a key. */
+    /** Converts a key argument to a string that is the same on all nodes. */
     public static String key(@Nullable Object argument) {
         if (argument == null) {
             return "";
@@ -54,7 +54,7 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
         if (argument instanceof Enum<?> constant) {
             return constant.name();
         }
-        // Their usual text differs between versions of Java; this one does not.
+        // The decimal form of floating-point numbers differs between Java versions. The hexadecimal form does not.
         if (argument instanceof Double number) {
             return Double.toHexString(number);
         }
@@ -62,9 +62,9 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
     }
 
     /**
-     * Index of the key among the method's parameters.
+     * Returns the index of the key parameter, or {@link #NO_KEY}.
      *
-     * @param annotation that marks it; may also stand in an interface
+     * @param annotation the annotation that marks the key, on the method or in an interface
      */
     static int keyParameter(String where, Method method, Class<? extends Annotation> annotation) {
         String name = "@" + annotation.getSimpleName();
@@ -76,16 +76,16 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
             if (found != NO_KEY) {
                 throw new InvalidTaskException(
                         where + " has two parameters with " + name + ".",
-                        "Mark one. If several make the key together, pass their joined text as a parameter of its own.");
+                        "Annotate only one parameter. For a composite key, join the parts and pass them as one parameter.");
             }
             found = parameter.getParameterIndex();
             if (!isKeyType(parameter.getParameterType())) {
                 throw new InvalidTaskException(
                         where + " has " + name + " on a parameter of type "
                                 + parameter.getParameterType().getName()
-                                + ", whose text need not be the same on every node.",
-                        "Mark a parameter that is a string, number, enum, UUID, URI, date or time; pass what identifies"
-                                + " the value as a parameter of its own.");
+                                + ", whose string form may differ between nodes.",
+                        "Annotate a parameter that is a string, number, enum, UUID, URI, date or time."
+                                + " For example, pass the object's id as a separate parameter.");
             }
         }
         return found;

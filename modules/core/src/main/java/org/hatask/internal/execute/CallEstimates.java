@@ -9,10 +9,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates for one {@link Drain} how long a call takes, from the finished and the running attempts of its task on this node.
+ * Estimates for one {@link Drain} how long a call takes, from the finished and the running attempts of the same task on
+ * this node.
  *
- * <p>Some tasks are quick or slow depending on their arguments. Once a task has been slow during the drain, its calls are therefore also
- * told apart by their arguments. Thread-safe.
+ * <p>Some tasks are quick or slow depending on their arguments. Once a task has been slow during the drain, its calls
+ * are therefore also distinguished by their arguments. Thread-safe.
  */
 final class CallEstimates {
 
@@ -40,7 +41,10 @@ final class CallEstimates {
     private final Set<CallKey> quickCalls = ConcurrentHashMap.newKeySet();
     private final Set<CallKey> slowCalls = ConcurrentHashMap.newKeySet();
 
-    /** The longest slow attempt of each task during the drain. Many quick calls would push it out of the recent durations. */
+    /**
+     * The longest slow attempt of each task during the drain. Many quick calls would evict this value from the recent
+     * durations.
+     */
     private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
 
     /** The attempts that were running when the drain started. */
@@ -49,12 +53,14 @@ final class CallEstimates {
     /** The tasks with a slow attempt that started during the drain. Further slow calls of these tasks are likely. */
     private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
 
-    /** @param unknown the duration to assume for a task that has never succeeded on this node */
+    /** @param defaultDuration the duration to assume for a task that has never succeeded on this node */
     CallEstimates(
-            Set<RunningAttempt> running, Function<String, @Nullable RecentDurations> durations, Duration unknown) {
+            Set<RunningAttempt> running,
+            Function<String, @Nullable RecentDurations> durations,
+            Duration defaultDuration) {
         this.running = running;
         this.durations = durations;
-        this.defaultDuration = unknown;
+        this.defaultDuration = defaultDuration;
         this.initial = Set.copyOf(running);
     }
 
@@ -90,7 +96,7 @@ final class CallEstimates {
         }
         RecentDurations last = durations.apply(call.task());
         Duration finished = last == null ? null : last.sorted().percentile(100);
-        // One long job must not hold the calls of a task that is usually quick.
+        // One long attempt must not block the calls of a task that is usually quick.
         Duration median = last == null ? null : last.sorted().percentile(50);
         Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
                 ? median

@@ -1,12 +1,12 @@
 package org.hatask.internal.execute;
 
 /**
- * What the application wants its tasks to know of their caller beside the arguments, such as a tenant or a locale. It travels as
- * text, with direct calls and in the records of durable tasks.
+ * Propagates thread-bound values, such as a tenant or a locale, from a caller to its task. The values are serialized as
+ * text, which is sent with direct calls and stored with durable tasks.
  */
 public interface CallerContext {
 
-    /** The application names nothing. */
+    /** Propagates nothing. */
     CallerContext NONE = new CallerContext() {
         @Override
         public String capture(String taskName) {
@@ -20,13 +20,13 @@ public interface CallerContext {
         public void clear() {}
     };
 
-    /** Longest text of it. */
+    /** The maximum length of the serialized context, in characters. */
     int MAX_LENGTH = 8000;
 
     /**
-     * What the calling thread has of it: one line of printable ASCII, empty when it has nothing.
+     * Returns the current thread's values as one line of printable ASCII, or an empty string if there are none.
      *
-     * @throws org.hatask.TaskRejectedException when it is longer than {@link #MAX_LENGTH}
+     * @throws org.hatask.TaskRejectedException if the text is longer than {@link #MAX_LENGTH}
      */
     String capture(String taskName);
 

@@ -4,7 +4,7 @@ import org.hatask.HaException;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
-/** What was read is not what was expected; or a checkpoint cannot be written. */
+/** Thrown if a value cannot be deserialized, or if a checkpoint cannot be serialized. */
 public class CodecException extends HaException {
 
     public CodecException(String message, @Nullable Throwable cause) {

@@ -3,66 +3,69 @@ package org.hatask.internal.execute;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** Tells two observers, and the second first of what ends, so that what they open on a thread is closed in reverse. */
+/**
+ * Notifies two observers. Finish events go to the second observer first, so that scopes on a thread close in reverse
+ * order.
+ */
 record CompositeObserver(TaskObserver first, TaskObserver second) implements TaskObserver {
 
     @Override
     public CallObserver callStarted(TaskDefinition task, String taskId) {
-        CallObserver ours = first.callStarted(task, taskId);
-        CallObserver theirs = second.callStarted(task, taskId);
-        if (ours == CallObserver.NONE || theirs == CallObserver.NONE) {
-            return ours == CallObserver.NONE ? theirs : ours;
+        CallObserver outer = first.callStarted(task, taskId);
+        CallObserver inner = second.callStarted(task, taskId);
+        if (outer == CallObserver.NONE || inner == CallObserver.NONE) {
+            return outer == CallObserver.NONE ? inner : outer;
         }
         return new CallObserver() {
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-                return both(ours.attemptStarted(node, attempt, here), theirs.attemptStarted(node, attempt, here));
+                return both(outer.attemptStarted(node, attempt, here), inner.attemptStarted(node, attempt, here));
             }
 
             @Override
             public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
-                theirs.finished(ending, error, tookNanos);
-                ours.finished(ending, error, tookNanos);
+                inner.finished(ending, error, tookNanos);
+                outer.finished(ending, error, tookNanos);
             }
         };
     }
 
-    private static AttemptObserver both(AttemptObserver ours, AttemptObserver theirs) {
-        if (ours == AttemptObserver.NONE || theirs == AttemptObserver.NONE) {
-            return ours == AttemptObserver.NONE ? theirs : ours;
+    private static AttemptObserver both(AttemptObserver outer, AttemptObserver inner) {
+        if (outer == AttemptObserver.NONE || inner == AttemptObserver.NONE) {
+            return outer == AttemptObserver.NONE ? inner : outer;
         }
         return new AttemptObserver() {
             @Override
             public Trace trace() {
-                return theirs.trace() == Trace.NONE ? ours.trace() : theirs.trace();
+                return inner.trace() == Trace.NONE ? outer.trace() : inner.trace();
             }
 
             @Override
             public void finished(Outcome outcome, long tookNanos) {
-                theirs.finished(outcome, tookNanos);
-                ours.finished(outcome, tookNanos);
+                inner.finished(outcome, tookNanos);
+                outer.finished(outcome, tookNanos);
             }
         };
     }
 
     @Override
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
-        RunObserver ours = first.runStarted(attempt, origin);
-        RunObserver theirs = second.runStarted(attempt, origin);
-        if (ours == RunObserver.NONE || theirs == RunObserver.NONE) {
-            return ours == RunObserver.NONE ? theirs : ours;
+        RunObserver outer = first.runStarted(attempt, origin);
+        RunObserver inner = second.runStarted(attempt, origin);
+        if (outer == RunObserver.NONE || inner == RunObserver.NONE) {
+            return outer == RunObserver.NONE ? inner : outer;
         }
         return new RunObserver() {
             @Override
             public void returned() {
-                theirs.returned();
-                ours.returned();
+                inner.returned();
+                outer.returned();
             }
 
             @Override
             public void finished(Outcome outcome, long tookNanos) {
-                theirs.finished(outcome, tookNanos);
-                ours.finished(outcome, tookNanos);
+                inner.finished(outcome, tookNanos);
+                outer.finished(outcome, tookNanos);
             }
         };
     }

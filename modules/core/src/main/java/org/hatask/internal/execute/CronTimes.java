@@ -9,18 +9,20 @@ import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.ConcurrentLruCache;
 
 /**
- * The times that a cron expression of Spring means. Where a clock is changed, an expression that names its hours has one time for each
- * day: an hour that is skipped comes when it would have been over, and one that is repeated counts once. What comes every hour, or every
- * few hours, goes by the time that passes. So do it Vixie's cron and its successors.
+ * Computes the times of a Spring cron expression.
  *
- * @param expression as it is written
- * @param zone whose time it means; null for that of the cluster
+ * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours fires once on the day of a clock
+ * change: a time in a skipped hour is moved forward by the length of the gap, and a time in a repeated hour fires only
+ * once. An expression for every hour, or every few hours, follows the elapsed time.
+ *
+ * @param expression the cron expression
+ * @param zone the time zone of the expression; null for the cluster's zone
  */
 public record CronTimes(String expression, @Nullable ZoneId zone) {
 
     private static final int HOURS_FIELD = 2;
 
-    /** To count what was missed asks for thousands of times of one expression. */
+    /** Caches parsed expressions, because counting missed runs evaluates one expression thousands of times. */
     private static final ConcurrentLruCache<String, ParsedCron> PARSED =
             new ConcurrentLruCache<>(256, text -> new ParsedCron(CronExpression.parse(text), hasWildcardHours(text)));
 
@@ -32,30 +34,29 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
     }
 
     /**
-     * The next one.
+     * Returns the first time after {@code after}, or null if there is none.
      *
-     * @param after in any zone; in that the expression is meant where it has none of its own
-     * @return null when there is none any more
-     * @throws IllegalArgumentException when it is no cron expression
+     * @param after the start of the search; its zone is used if the expression has no zone
+     * @throws IllegalArgumentException if the expression is not valid
      */
     public @Nullable ZonedDateTime next(ZonedDateTime after) {
         ParsedCron parsed = PARSED.get(expression);
         CronExpression cron = parsed.cron();
-        ZonedDateTime here = zone == null ? after : after.withZoneSameInstant(zone);
+        ZonedDateTime local = zone == null ? after : after.withZoneSameInstant(zone);
         if (parsed.wildcardHours()) {
-            return cron.next(here);
+            return cron.next(local);
         }
-        LocalDateTime next = here.toLocalDateTime();
+        LocalDateTime next = local.toLocalDateTime();
         ZoneOffsetTransition change =
-                here.getZone().getRules().previousTransition(here.toInstant().plusNanos(1));
+                local.getZone().getRules().previousTransition(local.toInstant().plusNanos(1));
         if (change != null
                 && change.isGap()
                 && next.isBefore(change.getDateTimeAfter().plus(change.getDuration()))) {
-            next = next.minus(change.getDuration()); // What was skipped is still to come.
+            next = next.minus(change.getDuration()); // The times in the skipped hour are still due.
         }
         while ((next = cron.next(next)) != null) {
-            ZonedDateTime time = next.atZone(here.getZone());
-            if (time.isAfter(here)) {
+            ZonedDateTime time = next.atZone(local.getZone());
+            if (time.isAfter(local)) {
                 return time;
             }
         }

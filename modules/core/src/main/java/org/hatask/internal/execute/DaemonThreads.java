@@ -10,28 +10,28 @@ import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.HeapGuard;
 
 /**
- * Makes the engine's threads, numbered and daemons. They inherit nothing of the thread that happened to need one more: its tenant
- * or its user would be there for all that is done later.
+ * Creates numbered daemon threads for the engine. The threads inherit no thread-locals. Otherwise the tenant or user of
+ * the creating thread would be visible to all later work.
  */
 public final class DaemonThreads implements ThreadFactory {
 
     private final String prefix;
     private final AtomicInteger count = new AtomicInteger();
 
-    /** @param prefix of the threads' names, before their number */
+    /** @param prefix the part of the thread names before the number */
     public DaemonThreads(String prefix) {
         this.prefix = prefix;
     }
 
     /**
-     * Executes in order, on one thread that ends after ten idle seconds. It has no core thread: one of these that is made anew would begin
-     * with the newest task, before those in the queue.
+     * Creates an executor that runs jobs in order on one thread, which ends after ten idle seconds. The pool has no
+     * core thread, because a new core thread would run the newest job before the queued jobs.
      */
     public static ThreadPoolExecutor newSerialExecutor(String prefix) {
         return pool(0, 1, prefix);
     }
 
-    /** Executes on up to so many threads, each of which ends after ten idle seconds. */
+    /** Creates a pool of at most this many threads, each of which ends after ten idle seconds. */
     public static ThreadPoolExecutor newElasticPool(int threads, String prefix) {
         ThreadPoolExecutor pool = pool(threads, threads, prefix);
         pool.allowCoreThreadTimeOut(true);

@@ -83,7 +83,7 @@ final class DeadlockDetector {
     /**
      * Registers a call of the current thread.
      *
-     * @param resources the keys of the resources that its transaction holds
+     * @param resources the keys of the resources that the thread's transaction holds
      * @return the action to run when the call has finished
      */
     Runnable register(List<Object> resources) {
@@ -118,9 +118,11 @@ final class DeadlockDetector {
         if (info != null
                 && info.getThreadState() != Thread.State.TIMED_WAITING
                 && attempt.blockedCallers().stream().anyMatch(caller -> caller.getId() == info.getLockOwnerId())) {
-            attempt.stopDeadlocked("it waits for the lock " + info.getLockName() + ", which its caller holds on thread "
-                    + info.getLockOwnerName() + ". A task runs on another thread than its caller."
-                    + " Call it outside the lock, and not while Spring creates a bean.");
+            attempt.stopDeadlocked(
+                    "the task waits for the lock " + info.getLockName() + ", which its caller holds on thread "
+                            + info.getLockOwnerName()
+                            + ". A task never runs on its caller's thread. Call the task outside the lock, and not while"
+                            + " Spring creates a bean.");
             attempt.lockCycle().complete(null);
         }
     }
@@ -141,9 +143,10 @@ final class DeadlockDetector {
                     || attempt.blockedCallers().stream().anyMatch(holding::contains);
             if (thread != null && awaited && isWaitingForConnection(thread)) {
                 alertChecks = UNPROVEN_CHECKS;
-                attempt.stopDeadlocked("it waits for a database connection, and all connections of the pool are held by"
-                        + " callers that wait for tasks. Call tasks outside transactions and set spring.jpa.open-in-view=false,"
-                        + " or make the pool larger than the number of such callers.");
+                attempt.stopDeadlocked(
+                        "the task waits for a database connection, and all connections of the pool are held by"
+                                + " callers that wait for tasks. Call tasks outside transactions and set"
+                                + " spring.jpa.open-in-view=false, or make the pool larger than the number of such callers.");
                 if (virtualThreads) {
                     // HikariCP can spin forever if a connection is returned while interrupted virtual threads still
                     // count as waiting.
@@ -181,10 +184,10 @@ final class DeadlockDetector {
     private static @Nullable Integer poolSize(Object resource) {
         try {
             // With open-in-view, an entity manager keeps its connection outside transactions. Its key is the factory.
-            Method ofFactory = resource instanceof DataSource
+            Method dataSourceGetter = resource instanceof DataSource
                     ? null
                     : ClassUtils.getMethodIfAvailable(resource.getClass(), "getDataSource");
-            Object pool = ofFactory == null ? resource : ofFactory.invoke(resource);
+            Object pool = dataSourceGetter == null ? resource : dataSourceGetter.invoke(resource);
             Class<?> hikari =
                     ClassUtils.forName(HIKARI_SOURCE, resource.getClass().getClassLoader());
             return pool instanceof DataSource source && source.isWrapperFor(hikari)

@@ -16,12 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a set of attempts to an end without holding other calls for long: the attempts of a partition before its hand-over, or those of
- * a node before it leaves. See ADR 0023.
+ * Lets a set of attempts finish without delaying other calls for long. The set is the attempts of a partition before a
+ * hand-over, or the attempts of a node before a shutdown. See ADR 0023.
  *
- * <p>The drain first serves new calls until the attempts that were running at its start have finished. Then it holds new calls for a few
- * seconds, so that the calls admitted meanwhile can finish. If they take longer, the drain serves again. At the deadline it interrupts
- * all remaining attempts. So it leaves a call that may not finish before the deadline to the successor, if there is one.
+ * <p>The drain first serves new calls until the attempts that were running at its start have finished. Then the drain
+ * holds new calls for a few seconds, so that the calls admitted meanwhile can finish. If these calls take longer, the
+ * drain serves again. At the deadline, all remaining attempts are interrupted. A call that may not finish before the
+ * deadline is therefore left to the successor, if there is one.
  *
  * <p>The monitor guards {@link #advance}. Admission reads the state without a lock.
  */
@@ -51,11 +52,11 @@ final class Drain {
     }
 
     /**
-     * What a drain waits for, and how long.
+     * The scope and the time limits of a drain.
      *
-     * @param name what is drained, for the log
+     * @param name a description of the drain, for the log
      * @param scope selects the attempts to wait for
-     * @param restartable selects the attempts that continue elsewhere when they are interrupted, and need not be waited for as long
+     * @param restartable selects the attempts that run again elsewhere after an interrupt, and so get a shorter wait
      * @param needed whether the drain must keep serving for attempts outside its scope
      * @param stop the reason for interrupts; null for a drain that holds once, interrupts nothing and may fail
      * @param limit the time until the deadline
@@ -180,7 +181,7 @@ final class Drain {
         return running.stream().filter(this::isUnfinished).toList();
     }
 
-    /** Moves to the next phase if it is due. The executor's watchdog calls this every few milliseconds. */
+    /** Moves to the next phase when due. The executor's watchdog calls this method every few milliseconds. */
     synchronized void advance(long now) {
         if (done.isDone()) {
             return;
@@ -239,8 +240,8 @@ final class Drain {
         } else if (now - deadline >= 0) {
             phase = DrainPhase.CLOSED;
             log.warn(
-                    "The time for the {} is over. These tasks are interrupted: {}. If they need more time, set"
-                            + " spring.lifecycle.timeout-per-shutdown-phase",
+                    "The {} timed out, so these tasks are interrupted: {}."
+                            + " To give tasks more time, raise spring.lifecycle.timeout-per-shutdown-phase",
                     rules.name(),
                     open.stream().map(RunningAttempt::details).toList());
             interrupted.addAll(open);

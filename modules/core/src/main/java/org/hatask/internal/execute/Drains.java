@@ -48,7 +48,7 @@ public final class Drains {
         }
     }
 
-    /** What the other nodes can take over from a node that stops. The methods must not block. */
+    /** Reports which work the other nodes can take over from a stopping node. The methods must not block. */
     public interface DrainPeers {
 
         /** Returns whether a node that is not draining can execute the task, which is not a {@code MASTER} task. */
@@ -120,9 +120,9 @@ public final class Drains {
     }
 
     /**
-     * Ends the attempts of a partition before its hand-over. Nothing starts in this epoch afterwards.
+     * Drains the attempts of a partition before its hand-over. No attempt starts in this epoch afterwards.
      *
-     * @return completes when they have finished, with false if some ignore the interrupt
+     * @return completes when the attempts have finished, with false if some ignore the interrupt
      */
     public CompletableFuture<Boolean> handOver(Partition partition, long epoch, DrainLimits limits) {
         Shutdown current = shutdown;
@@ -132,9 +132,9 @@ public final class Drains {
     }
 
     /**
-     * Tries to end the attempts of a partition within a short hold, without interrupting any.
+     * Tries to drain the attempts of a partition within a short hold, without interrupting any.
      *
-     * @return completes with true if they have finished; with false the partition admits attempts again
+     * @return completes with true if the attempts have finished; after false, the partition admits attempts again
      */
     public CompletableFuture<Boolean> rebalance(Partition partition, long epoch, DrainLimits limits) {
         return handOver(partition, epoch, null, limits.rebalancingHold(), limits)
@@ -185,7 +185,10 @@ public final class Drains {
         return drain;
     }
 
-    /** Lets the drain advance. Admission must see the drain before, or an attempt could start after its end. */
+    /**
+     * Lets the drain advance. Admission must already see the drain, or an attempt could start after the drain has
+     * finished.
+     */
     private CompletableFuture<Boolean> activate(Drain drain) {
         active.add(drain);
         drain.done().thenRun(() -> active.remove(drain));
@@ -235,9 +238,9 @@ public final class Drains {
     }
 
     /**
-     * Returns why the attempt must not start, or null if it may.
+     * Returns why the attempt must not start, or null if the attempt may start.
      *
-     * @param stored whether it is an attempt of a durable task or a scheduled run
+     * @param stored whether the attempt belongs to a durable task or a scheduled run
      */
     Outcome.@Nullable Refused refusal(Node self, RunningAttempt entry, boolean stored, long now) {
         Attempt attempt = entry.details();
@@ -247,7 +250,7 @@ public final class Drains {
         if (attempt.task().role() == Role.MASTER) {
             return masterAdmits(entry, stored, now)
                     ? null
-                    : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing its mastership over");
+                    : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing over its mastership");
         }
         if (self.state() == NodeState.DRAINED
                 && !(stored ? awaitedTasks.contains(attempt.task().name()) : mayBeNestedHere(attempt))) {
@@ -255,7 +258,7 @@ public final class Drains {
         }
         return nodeAdmits(self, entry, stored, now)
                 ? null
-                : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is about to stop");
+                : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is stopping");
     }
 
     private boolean mayBeNestedHere(Attempt call) {

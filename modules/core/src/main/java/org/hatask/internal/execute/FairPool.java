@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads that the tasks of a node share so that one that takes long keeps no other from being executed. All that comes waits in
- * a queue of its task; who has ended goes on with the next that may begin, each task in turn.
+ * Shares threads among tasks so that a slow task cannot starve the others. Each task has its own queue of jobs. A
+ * thread that has finished a job serves the queues in round-robin order, within the limits of {@link FairShares}.
  *
- * <p>To wake a thread costs more than most of what else a short call needs. So one at most is on its way at a time: it takes what
- * may begin next, and before it executes that it wakes another one if there is more. Under load those that are awake
- * anyway find most of the work.
+ * <p>Waking a thread is the largest cost of a short call, so at most one thread is being woken at a time. That thread
+ * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
+ * awake take most jobs.
  *
- * <p>The lock guards the queues, the slots, the running work and the flag for the thread that is being woken.
+ * <p>The monitor of {@link #waiting} guards the queues, the slots, the running jobs and the flags.
  */
 final class FairPool {
 
@@ -34,7 +34,7 @@ final class FairPool {
     private final Map<String, Deque<Runnable>> waiting = new LinkedHashMap<>();
     private final Set<PoolJob> running = new HashSet<>();
 
-    /** What this thread executes. */
+    /** The job that the current thread is running. */
     private final ThreadLocal<@Nullable PoolJob> executing = new ThreadLocal<>();
 
     private volatile int waitingCount;
@@ -45,10 +45,10 @@ final class FairPool {
     private final Executor threads;
     private final boolean reuseThreads;
 
-    /** The work that was running at the previous call of {@link #startBeyondLimit}. */
+    /** The jobs that were running at the previous call of {@link #startBeyondLimit}. */
     private Set<PoolJob> runningBefore = Set.of();
 
-    /** What one thread executes; for that thread. */
+    /** A job that occupies a slot. */
     private static final class PoolJob {
 
         private final String task;
@@ -63,30 +63,30 @@ final class FairPool {
     }
 
     /**
-     * @param most threads of one task, at least 1; see {@link FairShares}
-     * @param threads runs each command at once
-     * @param reuseThreads whether a thread continues with the next work, rather than end
+     * @param maxThreadsPerTask the maximum number of threads for one task, at least 1; see {@link FairShares}
+     * @param threads must run each command immediately
+     * @param reuseThreads whether a thread continues with the next job instead of ending
      */
-    FairPool(int most, Executor threads, boolean reuseThreads) {
-        this.maxThreadsPerTask = most;
-        this.slots = new FairShares(most);
+    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
+        this.maxThreadsPerTask = maxThreadsPerTask;
+        this.slots = new FairShares(maxThreadsPerTask);
         this.threads = threads;
         this.reuseThreads = reuseThreads;
     }
 
     /**
-     * Executes it, as soon as its task may have a thread.
+     * Runs the job as soon as its task has a free slot.
      *
-     * @throws RejectedExecutionException when the pool is closed
+     * @throws RejectedExecutionException if the pool is closed
      */
     void execute(String task, Runnable body) {
         execute(task, body, true);
     }
 
     /**
-     * The same for what must not wait until others of its task have ended.
+     * Runs the job only if its task has a free slot now.
      *
-     * @return false when it would have to
+     * @return false if the job would have to wait
      */
     boolean executeNow(String task, Runnable body) {
         return execute(task, body, false);
@@ -95,7 +95,7 @@ final class FairPool {
     private boolean execute(String task, Runnable body, boolean mayWait) {
         synchronized (waiting) {
             if (closed) {
-                throw new RejectedExecutionException("closed");
+                throw new RejectedExecutionException("The pool is closed");
             }
             if (!mayWait && freeSlots(task) <= 0) {
                 return false;
@@ -104,7 +104,7 @@ final class FairPool {
             waitingCount++;
             PoolJob own = executing.get();
             if (waking || own != null && own.slotReleased || !slots.hasAvailable(task)) {
-                return true; // One is on its way, or comes soon, as this thread does that is about to end.
+                return true; // A waking thread, or the next thread to finish, will take the job.
             }
             waking = true;
         }
@@ -112,7 +112,7 @@ final class FairPool {
         return true;
     }
 
-    /** It will not be executed, if that has not begun. */
+    /** Removes the job from the queue, unless the job has already started. */
     void remove(String task, Runnable body) {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
@@ -126,8 +126,8 @@ final class FairPool {
     }
 
     /**
-     * Gives the place back before the end: what the thread still does then is to hand on to others, which may want it. Nothing, where
-     * this thread does not execute that body.
+     * Frees the slot of the current job before the job returns, so that work triggered by its outcome can use the slot.
+     * Does nothing if the current thread is not running this job.
      */
     void releaseSlotEarly(Runnable body) {
         PoolJob own = executing.get();
@@ -136,17 +136,17 @@ final class FairPool {
         }
     }
 
-    private void release(PoolJob work) {
+    private void release(PoolJob job) {
         synchronized (waiting) {
-            if (!work.slotReleased) {
-                slots.release(work.task);
-                work.slotReleased = true;
-                running.remove(work);
+            if (!job.slotReleased) {
+                slots.release(job.task);
+                job.slotReleased = true;
+                running.remove(job);
             }
         }
     }
 
-    /** How many more of the task would begin at once. */
+    /** Returns how many more jobs of the task would start immediately. */
     int freeSlots(String task) {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
@@ -180,14 +180,14 @@ final class FairPool {
     }
 
     private void runJobs(@Nullable PoolJob first) {
-        for (PoolJob work = first; work != null; work = reuseThreads ? next(work) : null) {
+        for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
             try {
-                work.thread = Thread.currentThread();
-                executing.set(work);
-                work.body.run();
+                job.thread = Thread.currentThread();
+                executing.set(job);
+                job.body.run();
             } catch (RuntimeException | Error e) {
-                release(work);
-                log.error("Unexpected error on a thread of task {}; the thread continues", work.task, e);
+                release(job);
+                log.error("Unexpected error on a thread of task {}; the thread continues", job.task, e);
             } finally {
                 executing.remove();
                 // Clears the interrupt flag, which must not affect the next task.
@@ -200,7 +200,7 @@ final class FairPool {
         }
     }
 
-    /** What this thread executes after that, whose place it gives back. */
+    /** Frees the slot of the finished job, if any, and returns the next job for the current thread. */
     private @Nullable PoolJob next(@Nullable PoolJob done) {
         PoolJob next;
         boolean wake;
@@ -220,30 +220,32 @@ final class FairPool {
         return next;
     }
 
-    /** Takes a place for the next that waits and may have one; its task then is the last in turn. */
+    /**
+     * Takes the first waiting job whose task has a free slot, and moves that task to the end of the round-robin order.
+     */
     private @Nullable PoolJob poll() {
         for (Map.Entry<String, Deque<Runnable>> entry : waiting.entrySet()) {
             String task = entry.getKey();
             if (slots.hasAvailable(task)) {
                 Deque<Runnable> queue = entry.getValue();
-                PoolJob work = occupySlot(task, queue.getFirst());
+                PoolJob job = occupySlot(task, queue.getFirst());
                 queue.removeFirst();
                 waitingCount--;
                 waiting.remove(task);
                 if (!queue.isEmpty()) {
                     waiting.put(task, queue);
                 }
-                return work;
+                return job;
             }
         }
         return null;
     }
 
     private PoolJob occupySlot(String task, Runnable body) {
-        PoolJob work = new PoolJob(task, body);
-        running.add(work);
+        PoolJob job = new PoolJob(task, body);
+        running.add(job);
         slots.forceAcquire(task);
-        return work;
+        return job;
     }
 
     /**
@@ -265,11 +267,11 @@ final class FairPool {
         }
         for (String task : tasks) {
             List<PoolJob> own =
-                    now.stream().filter(work -> work.task.equals(task)).toList();
+                    now.stream().filter(job -> job.task.equals(task)).toList();
             Collection<PoolJob> blockers = own.isEmpty() ? now : own;
             if (!blockers.isEmpty()
                     && before.containsAll(blockers)
-                    && blockers.stream().map(work -> work.thread).allMatch(t -> t != null && isJoining.test(t))) {
+                    && blockers.stream().map(job -> job.thread).allMatch(t -> t != null && isJoining.test(t))) {
                 startNewest(task);
             }
         }
@@ -279,11 +281,11 @@ final class FairPool {
         synchronized (waiting) {
             Deque<Runnable> queue = waiting.get(task);
             for (int i = 0; i < maxThreadsPerTask && queue != null && !queue.isEmpty(); i++) {
-                PoolJob work = occupySlot(task, queue.getLast());
+                PoolJob job = occupySlot(task, queue.getLast());
                 try {
-                    threads.execute(() -> runJobs(work));
+                    threads.execute(() -> runJobs(job));
                 } catch (RuntimeException | Error e) {
-                    release(work);
+                    release(job);
                     throw e;
                 }
                 queue.removeLast();
@@ -304,20 +306,20 @@ final class FairPool {
         return false;
     }
 
-    /** How many wait for a thread. */
+    /** Returns the number of jobs that are waiting for a thread. */
     int waiting() {
         return waitingCount;
     }
 
     /** Starts no more work, and returns the work that was still waiting. */
     List<Runnable> close() {
-        List<Runnable> left = new ArrayList<>();
+        List<Runnable> unstarted = new ArrayList<>();
         synchronized (waiting) {
             closed = true;
-            waiting.values().forEach(left::addAll);
+            waiting.values().forEach(unstarted::addAll);
             waiting.clear();
             waitingCount = 0;
         }
-        return left;
+        return unstarted;
     }
 }

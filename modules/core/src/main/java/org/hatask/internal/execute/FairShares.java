@@ -4,9 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How many of some places each task, or whoever else wants some, may have. There are twice as many as one alone gets, and each gets at most half of what the
- * others leave free, rounded up. So whoever fills all that it may have, for however long, leaves as much to the next, half of
- * that to one after it, and so on; and where several want all, they end up with equal shares. Thread-safe.
+ * Divides a limited number of slots among tasks or other named users. The capacity is twice the limit of a single task.
+ * Each task may use at most half of the slots that the other tasks leave free, rounded up.
+ *
+ * <p>A task that uses its whole limit therefore leaves half as many slots for a second task, a quarter for a third, and
+ * so on. Tasks that keep competing converge to equal shares. Thread-safe.
  */
 public final class FairShares {
 
@@ -14,42 +16,45 @@ public final class FairShares {
     private final Map<String, Integer> usedByTask = new HashMap<>();
     private long totalUsed;
 
-    /** @param most that a task gets while no other has any, at least 1 */
-    public FairShares(int most) {
-        this.capacity = 2L * most;
+    /** @param maxPerTask the limit of a task while no other task uses a slot, at least 1 */
+    public FairShares(int maxPerTask) {
+        this.capacity = 2L * maxPerTask;
     }
 
-    /** Whether the task gets another place; it has to {@link #release} that. */
+    /** Takes one slot if the task's share allows. After true, the caller must {@link #release} the slot. */
     public boolean tryAcquire(String task) {
         return tryAcquire(task, 1);
     }
 
-    /** Whether the task gets so many more places, all or none. */
-    public synchronized boolean tryAcquire(String task, int places) {
-        if (available(task) < places) {
+    /** Takes all of these slots if the task's share allows, and otherwise none. */
+    public synchronized boolean tryAcquire(String task, int slots) {
+        if (available(task) < slots) {
             return false;
         }
-        forceAcquire(task, places);
+        forceAcquire(task, slots);
         return true;
     }
 
-    /** The task has another place, whether that is its share or not. */
+    /** Takes one slot, even beyond the task's share. */
     public void forceAcquire(String task) {
         forceAcquire(task, 1);
     }
 
-    /** The task has so many more places, whether they are its share or not. */
-    public synchronized void forceAcquire(String task, int places) {
-        usedByTask.merge(task, places, Integer::sum);
-        totalUsed += places;
+    /** Takes these slots, even beyond the task's share. */
+    public synchronized void forceAcquire(String task, int slots) {
+        usedByTask.merge(task, slots, Integer::sum);
+        totalUsed += slots;
     }
 
-    /** Whether the task would get another place now. */
+    /** Returns whether the task could take another slot now. */
     synchronized boolean hasAvailable(String task) {
         return available(task) > 0;
     }
 
-    /** How many more places the task would get now; less than zero when others have taken what it had more than its share. */
+    /**
+     * Returns how many more slots the task could take now. The result is negative if the task is above its current
+     * share.
+     */
     public synchronized int available(String task) {
         int own = used(task);
         long others = totalUsed - own;
@@ -60,9 +65,9 @@ public final class FairShares {
         release(task, 1);
     }
 
-    public synchronized void release(String task, int places) {
-        usedByTask.computeIfPresent(task, (same, before) -> before == places ? null : before - places);
-        totalUsed -= places;
+    public synchronized void release(String task, int slots) {
+        usedByTask.computeIfPresent(task, (same, before) -> before == slots ? null : before - slots);
+        totalUsed -= slots;
     }
 
     public synchronized int used(String task) {

@@ -29,8 +29,8 @@ public final class GrowingPool extends ThreadPoolExecutor {
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /**
-     * @param usualSize the number of threads while the queue moves
-     * @param prefix of the threads' names
+     * @param usualSize the number of threads while the queue is not stalled
+     * @param prefix the prefix of the thread names
      */
     public GrowingPool(int usualSize, String prefix) {
         super(

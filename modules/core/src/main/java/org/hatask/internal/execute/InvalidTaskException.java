@@ -2,14 +2,14 @@ package org.hatask.internal.execute;
 
 import org.hatask.HaException;
 
-/** A method annotated with {@link org.hatask.HaTask} cannot be a task. Ends the start of the application. */
+/** Thrown at startup if a method with {@link org.hatask.HaTask} is not a valid task. */
 public class InvalidTaskException extends HaException {
 
     /**
-     * @param problem what is wrong, with bean and method
-     * @param cure what to change
+     * @param problem a description of the problem that names the bean and the method
+     * @param remedy the remedy
      */
-    public InvalidTaskException(String problem, String cure) {
-        super(problem, cure, null);
+    public InvalidTaskException(String problem, String remedy) {
+        super(problem, remedy, null);
     }
 }

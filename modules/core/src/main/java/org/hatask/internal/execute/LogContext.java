@@ -2,7 +2,7 @@ package org.hatask.internal.execute;
 
 import org.slf4j.MDC;
 
-/** Names the attempt in the log lines of its thread, by SLF4J's MDC. */
+/** Puts the identifiers of an attempt into SLF4J's MDC, so that they appear in the task's log lines. */
 final class LogContext {
 
     static final String NAME = "ha.task.name";

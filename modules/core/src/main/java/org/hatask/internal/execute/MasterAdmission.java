@@ -4,40 +4,46 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a task for the master may begin here: only under the epoch that this node holds, and has taken up. Thread-safe. */
+/**
+ * Decides whether a {@code MASTER} task may start on this node. The node must hold the attempt's epoch, and its
+ * promotion must be complete. Thread-safe.
+ */
 public final class MasterAdmission {
 
     private final Mastership mastership;
 
-    /** The epoch of the completed promotion, or 0. It stays open during a hand-over, in which {@link Drains} decides. */
+    /**
+     * The epoch of the completed promotion, or 0. The epoch stays open during a hand-over, in which {@link Drains}
+     * decides.
+     */
     private volatile long openEpoch;
 
     public MasterAdmission(Mastership mastership) {
         this.mastership = mastership;
     }
 
-    /** From now on admits tasks of this epoch; the mastership is asked all the same. */
+    /** Starts to admit tasks of this epoch. The lease is still checked for every task. */
     public void open(long epoch) {
         openEpoch = epoch;
     }
 
-    /** From now on refuses new tasks; those that run go on. */
+    /** Refuses new tasks from now on. Running tasks continue. */
     public void close() {
         openEpoch = 0;
     }
 
     /**
-     * Why a task must not begin now; null when it may.
+     * Returns why an attempt must not start now, or null if the attempt may start.
      *
-     * @param partition whose master executes it
-     * @param epoch for which its caller sent it
-     * @param nodeId this node's, for people
+     * @param partition the partition of the attempt
+     * @param epoch the epoch for which the caller sent the attempt
+     * @param nodeId the id of this node, for the message
      */
     public Outcome.@Nullable Refused refusal(Partition partition, long epoch, String nodeId) {
         long held = mastership.heldEpoch(partition);
         if (held == 0) {
             return new Outcome.Refused(
-                    Refusal.NOT_MASTER, "node " + nodeId + " is not master of " + partition + " for certain");
+                    Refusal.NOT_MASTER, "node " + nodeId + " does not hold a valid lease as master of " + partition);
         }
         if (held != epoch) {
             return new Outcome.Refused(
@@ -46,7 +52,7 @@ public final class MasterAdmission {
         }
         if (partition.isCluster() ? held != openEpoch : !mastership.admitsTasks(partition)) {
             return new Outcome.Refused(
-                    Refusal.NOT_MASTER, "node " + nodeId + " is just taking up its mastership or handing it over");
+                    Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");
         }
         return null;
     }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls the method of an admitted attempt, follows the future that it may return, and determines the outcome. Thread-safe. */
+/**
+ * Calls the method of an admitted attempt, waits for the future if the method returns one, and determines the outcome.
+ * Thread-safe.
+ */
 final class MethodCaller {
 
     private static final Logger log = LoggerFactory.getLogger(MethodCaller.class);
@@ -52,32 +55,36 @@ final class MethodCaller {
     }
 
     /** Calls the method on the current thread, which {@link ThreadState#prepare} has prepared. */
-    void run(RunningAttempt entry, long begun, Callable<@Nullable Object> body) {
-        MethodResult ran;
+    void run(RunningAttempt entry, long startNanos, Callable<@Nullable Object> body) {
+        MethodResult returned;
         try {
-            ran = call(entry, body);
+            returned = call(entry, body);
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
-            ran = new MethodResult(TaskObserver.RunObserver.NONE, null, e, entry.stopReason());
+            returned = new MethodResult(TaskObserver.RunObserver.NONE, null, e, entry.stopReason());
         } finally {
             entry.detachThread();
             threadState.clear();
         }
-        if (ran.error() == null
+        if (returned.error() == null
                 && entry.details().task().async()
-                && ran.result() instanceof CompletableFuture<?> future) {
-            finishWhenComplete(entry, begun, future, ran);
+                && returned.result() instanceof CompletableFuture<?> future) {
+            finishWhenComplete(entry, startNanos, future, returned);
         } else {
-            finish(entry, begun, outcome(entry, ran.stop(), ran.result(), ran.error()), ran.observed());
+            finish(
+                    entry,
+                    startNanos,
+                    outcome(entry, returned.stop(), returned.result(), returned.error()),
+                    returned.observed());
         }
     }
 
     /** Drops a late result. A remote caller has given up at the deadline, and a local caller must see the same. */
-    private static Outcome dropIfLate(RunningAttempt entry, Outcome ended, long now) {
-        return !(ended instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
-                ? ended
+    private static Outcome dropIfLate(RunningAttempt entry, Outcome original, long now) {
+        return !(original instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
+                ? original
                 : new Outcome.Unknown(
-                        "it returned after its timeout of "
+                        "the method returned after its timeout of "
                                 + entry.details().task().timeoutText(),
                         true);
     }
@@ -89,7 +96,9 @@ final class MethodCaller {
             @Nullable Throwable error,
             RunningAttempt.@Nullable StopCause stop) {}
 
-    /** What observers open on the thread, such as the scope of a trace, is there for the method alone, too. */
+    /**
+     * Calls the method. Scopes that observers open on the thread, such as a trace, are closed when the method returns.
+     */
     private MethodResult call(RunningAttempt entry, Callable<@Nullable Object> body) {
         Attempt attempt = entry.details();
         TaskObserver.RunObserver observed = observer.runStarted(attempt, origin(entry));
@@ -110,26 +119,26 @@ final class MethodCaller {
         return new MethodResult(observed, result, error, stop);
     }
 
-    private void finish(RunningAttempt entry, long begun, Outcome ended, TaskObserver.RunObserver observed) {
+    private void finish(RunningAttempt entry, long startNanos, Outcome original, TaskObserver.RunObserver observed) {
         long now = nanoTime.getAsLong();
-        long took = now - begun;
-        Outcome what = dropIfLate(entry, ended, now);
-        if (what instanceof Outcome.Failed failed && origin(entry) == TaskObserver.AttemptOrigin.REMOTE) {
+        long took = now - startNanos;
+        Outcome outcome = dropIfLate(entry, original, now);
+        if (outcome instanceof Outcome.Failed failed && origin(entry) == TaskObserver.AttemptOrigin.REMOTE) {
             logFailure(entry.details(), failed);
         }
-        observed.finished(what, took);
-        listener.finished(entry, what, took);
+        observed.finished(outcome, took);
+        listener.finished(entry, outcome, took);
     }
 
     /** Logs only at INFO, because the caller on the other node handles the failure. */
     private static void logFailure(Attempt attempt, Outcome.Failed failed) {
         StackTraceElement[] trace = failed.error().getStackTrace();
         log.info(
-                "Task {} of node {} failed with {} at {}",
+                "Task {} called by node {} failed with {} at {}",
                 attempt,
                 attempt.callerNode(),
                 failed.typeNames().get(0),
-                trace.length == 0 ? "an unknown place" : trace[0]);
+                trace.length == 0 ? "an unknown location" : trace[0]);
     }
 
     private TaskObserver.AttemptOrigin origin(RunningAttempt entry) {
@@ -141,14 +150,20 @@ final class MethodCaller {
                 : TaskObserver.AttemptOrigin.REMOTE;
     }
 
-    /** The method has returned a future: the attempt runs until that completes; to stop it means to cancel the future. */
-    private void finishWhenComplete(RunningAttempt entry, long begun, CompletableFuture<?> future, MethodResult ran) {
+    /** Finishes the attempt when the returned future completes. Stopping the attempt cancels the future. */
+    private void finishWhenComplete(
+            RunningAttempt entry, long startNanos, CompletableFuture<?> future, MethodResult returned) {
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
         entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
         future.whenComplete((value, error) -> {
             try {
-                RunningAttempt.StopCause stop = doneOnReturn ? ran.stop() : entry.stopReasonAtFinish(error != null);
-                finish(entry, begun, outcome(entry, stop, value, error == null ? null : unwrap(error)), ran.observed());
+                RunningAttempt.StopCause stop =
+                        doneOnReturn ? returned.stop() : entry.stopReasonAtFinish(error != null);
+                finish(
+                        entry,
+                        startNanos,
+                        outcome(entry, stop, value, error == null ? null : unwrap(error)),
+                        returned.observed());
             } catch (RuntimeException | Error e) {
                 entry.recordEngineError(e);
             }
@@ -185,18 +200,19 @@ final class MethodCaller {
         return switch (stop) {
             case TIMED_OUT ->
                 new Outcome.Unknown(
-                        "it was interrupted after its timeout of "
+                        "the attempt was interrupted after its timeout of "
                                 + attempt.task().timeoutText(),
                         true);
             case MASTERSHIP_LOST ->
-                Outcome.Unknown.interrupted("it was interrupted on node "
+                Outcome.Unknown.interrupted("the attempt was interrupted on node "
                         + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");
             case SHUTDOWN ->
-                Outcome.Unknown.interrupted(
-                        "it was interrupted by the stop of node " + self.get().id());
+                Outcome.Unknown.interrupted("the attempt was interrupted by the shutdown of node "
+                        + self.get().id());
             case CALLER_GONE ->
                 new Outcome.Unknown(
-                        "it was interrupted on node " + self.get().id() + ", as its caller had left the cluster",
+                        "the attempt was interrupted on node " + self.get().id()
+                                + ", because the calling node had left the cluster",
                         false);
             case CALLER_GAVE_UP -> new Outcome.Cancelled();
             case DEADLOCKED -> Outcome.Failed.of(new HaException(entry.deadlock(), error));

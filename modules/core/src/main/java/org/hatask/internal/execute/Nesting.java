@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Nesting {
 
-    /** The greatest depth of a call. It ends an endless recursion and bounds the number of threads. */
+    /** The maximum depth of a call. The limit stops an endless recursion and bounds the number of threads. */
     public static final int MAX_DEPTH = 100;
 
     private static final ThreadLocal<@Nullable Integer> CONTINUED = new ThreadLocal<>();

@@ -10,10 +10,10 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
 
-/** What became of one attempt: the base of every decision on what to do next. */
+/** The way in which an attempt ended. All decisions about retries are based on the outcome. */
 public sealed interface Outcome {
 
-    /** The outcomes without what they carry. */
+    /** The types of outcome, without their data. */
     enum OutcomeKind {
         SUCCEEDED,
         FAILED,
@@ -23,26 +23,25 @@ public sealed interface Outcome {
         CANCELLED
     }
 
-    /** Which of them it is. */
     OutcomeKind kind();
 
     /**
-     * The same as itself, unless it is {@link Undecoded}. Whoever waits for an outcome calls this before anything else, on a thread
-     * that may take its time.
+     * Decodes an {@link Undecoded} outcome; any other outcome returns itself. The receiver of an outcome must call this
+     * method first, on a thread that may block.
      */
     default Outcome decode() {
         return this;
     }
 
     /**
-     * The method returned. That is so also when the caller does not get what it returned.
+     * The method returned normally, even if the result cannot be delivered to the caller.
      *
-     * @param value what it returned; for a method that returns a future, what that held
-     * @param resultError why the caller does not get it; null when it does
+     * @param value the return value, or the value of the returned future
+     * @param resultError why the result cannot be delivered; null if the result is available
      */
     record Succeeded(@Nullable Object value, @Nullable TaskResultException resultError) implements Outcome {
 
-        /** With a result for the caller. */
+        /** Creates an outcome whose result is available. */
         public Succeeded(@Nullable Object value) {
             this(value, null);
         }
@@ -54,10 +53,10 @@ public sealed interface Outcome {
     }
 
     /**
-     * The method threw.
+     * The method threw an exception.
      *
-     * @param error the exception to show to the caller
-     * @param typeNames class name of what was thrown where it ran, followed by those of its superclasses
+     * @param error the exception to throw to the caller
+     * @param typeNames the class name of the original exception, followed by the names of its superclasses
      */
     record Failed(Throwable error, List<String> typeNames) implements Outcome {
 
@@ -65,7 +64,7 @@ public sealed interface Outcome {
             typeNames = List.copyOf(typeNames);
         }
 
-        /** The failure of an exception that was thrown in this process. */
+        /** Creates the outcome for an exception that was thrown in this process. */
         public static Failed of(Throwable error) {
             return new Failed(error, TypeNames.of(error));
         }
@@ -103,11 +102,11 @@ public sealed interface Outcome {
     }
 
     /**
-     * An answer as it came over the wire. To read it runs code of the application's types, which may take long: too long for the
-     * thread that reads connections.
+     * A response from another node that has not been deserialized yet. Deserialization runs application code, which
+     * must not block the thread that reads connections.
      *
-     * @param kind what it is
-     * @param decoder reads it, and never throws
+     * @param kind the type of the decoded outcome
+     * @param decoder deserializes the response, and never throws
      */
     record Undecoded(OutcomeKind kind, Supplier<Outcome> decoder) implements Outcome {
 
@@ -118,9 +117,9 @@ public sealed interface Outcome {
     }
 
     /**
-     * It cannot have started: there was no connection to send it over.
+     * The attempt was not sent, for example because there was no connection. The method has certainly not started.
      *
-     * @param reason for messages
+     * @param reason a clause for messages
      */
     record NotSent(String reason) implements Outcome {
 
@@ -131,11 +130,11 @@ public sealed interface Outcome {
     }
 
     /**
-     * The node says that it did not start it.
+     * The node refused the attempt. The method has certainly not started.
      *
-     * @param refusal why
-     * @param message for messages
-     * @param retryAfter how long to stay away from the node, where it says so because it is busy; else zero
+     * @param refusal the reason
+     * @param message a clause for messages
+     * @param retryAfter how long to wait before trying a busy node again; otherwise zero
      */
     record Refused(Refusal refusal, String message, Duration retryAfter) implements Outcome {
 
@@ -150,11 +149,12 @@ public sealed interface Outcome {
     }
 
     /**
-     * It was sent, or started here, and nobody knows how far it came.
+     * The attempt was sent or started, and the method may have run partly or completely.
      *
-     * @param reason for messages
+     * @param reason a clause for messages
      * @param cause why the outcome is unknown
-     * @param callId where only the connection broke: by which the node can be asked what became of it; 0 otherwise
+     * @param callId the id with which the node can be queried for the outcome, if only the connection broke; otherwise
+     *     0
      */
     record Unknown(String reason, Cause cause, long callId) implements Outcome {
 
@@ -172,7 +172,7 @@ public sealed interface Outcome {
             this(reason, timedOut ? Cause.TIMED_OUT : Cause.LOST, callId);
         }
 
-        /** An outcome about which nobody can be asked. */
+        /** Creates an outcome that cannot be queried from the node. */
         public Unknown(String reason, boolean timedOut) {
             this(reason, timedOut, 0);
         }
@@ -191,7 +191,7 @@ public sealed interface Outcome {
         }
     }
 
-    /** The caller gave up. */
+    /** The caller cancelled the call or stopped waiting. */
     record Cancelled() implements Outcome {
 
         @Override

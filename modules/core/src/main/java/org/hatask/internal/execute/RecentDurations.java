@@ -6,23 +6,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/** The durations of the last so many events of a kind. Thread-safe, without locks. */
+/** A ring buffer of the most recent durations. Thread-safe and lock-free. */
 public final class RecentDurations {
 
     private final AtomicLongArray lastNanos;
     private final AtomicLong next = new AtomicLong();
 
-    /** @param kept how many are remembered, a power of two */
+    /** @param kept the capacity, which must be a power of two */
     public RecentDurations(int kept) {
         this.lastNanos = new AtomicLongArray(kept);
     }
 
     public void add(long nanos) {
-        // Zero marks an unused place.
+        // Zero marks an unused element.
         lastNanos.setRelease((int) next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
     }
 
-    /** How many were ever added. */
+    /** Returns how many durations were ever added. */
     public long count() {
         return next.get();
     }
@@ -32,7 +32,7 @@ public final class RecentDurations {
         return Duration.ofNanos(lastNanos.get((int) (next.get() - 1) & (lastNanos.length() - 1)));
     }
 
-    /** Those that are remembered, the shortest first. */
+    /** Returns a sorted snapshot of the buffer. */
     public SortedDurations sorted() {
         long[] sorted = new long[lastNanos.length()];
         int count = 0;
@@ -46,7 +46,7 @@ public final class RecentDurations {
         return new SortedDurations(sorted, count);
     }
 
-    /** Durations in their order. */
+    /** Durations in ascending order. */
     public static final class SortedDurations {
 
         private final long[] nanos;
@@ -57,7 +57,7 @@ public final class RecentDurations {
             this.count = count;
         }
 
-        /** The duration below which so many per cent are; null where there is none at all. */
+        /** Returns the percentile (0 to 100), or null if there are no durations. */
         public @Nullable Duration percentile(int percent) {
             return count == 0 ? null : Duration.ofNanos(nanos[Math.min(count - 1, count * percent / 100)]);
         }

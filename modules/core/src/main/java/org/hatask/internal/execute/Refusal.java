@@ -2,28 +2,28 @@ package org.hatask.internal.execute;
 
 /** Why a node did not start an attempt. */
 public enum Refusal {
-    /** Its queue is full. */
+    /** The node's queue is full. */
     BUSY,
-    /** It is about to stop. */
+    /** The node is stopping, or an operator has drained the node. */
     DRAINING,
-    /** It is not the master, or cannot prove it at this moment. */
+    /** The node is not the master, or its lease is not valid at the moment. */
     NOT_MASTER,
-    /** It is the master, of another epoch. */
+    /** The node is the master, but in another epoch. */
     STALE_EPOCH,
-    /** It does not execute tasks at all ({@code ha.node.accepts-tasks=false}, or no link can come in). */
+    /** The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node cannot accept links. */
     NOT_ACCEPTING,
-    /** It has no task of this name and signature. */
+    /** The node has no task with this name and signature. */
     UNKNOWN_TASK,
-    /** It could not read the arguments. */
+    /** The node could not deserialize the arguments. */
     BAD_ARGUMENTS,
-    /** A task is stuck on it, so it takes no more until that has ended. */
+    /** A task is stuck on the node, so the node accepts no attempts until that task has finished. */
     SUSPECT,
-    /** The time for the attempt was over before it could start. */
+    /** The deadline passed before the attempt could start. */
     TOO_LATE,
-    /** It had not received the attempt when it was asked about it, and will not start it if it still arrives. */
+    /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 
-    /** Whether the same process would refuse the same call again. */
+    /** Returns whether the same incarnation would refuse the same call again. */
     public boolean isPermanent() {
         return this == NOT_ACCEPTING || this == UNKNOWN_TASK || this == BAD_ARGUMENTS;
     }

@@ -3,9 +3,10 @@ package org.hatask.internal.execute;
 import java.time.Duration;
 
 /**
- * How long a refused caller should stay away: until about half of what waits now is done, at the pace of the last seconds.
- * The pace is measured only while all threads are busy, since an idle node says nothing about how fast it is. Owned by
- * the thread that calls {@link #sample}; {@link #estimate} may be called by any.
+ * Estimates how long a refused caller should wait: the time to process about half of the queue at the recent
+ * throughput. Throughput is measured only while all threads are busy, because idle time would distort the value.
+ *
+ * <p>Only the watchdog thread calls {@link #sample}. Any thread may call {@link #estimate}.
  */
 final class RetryAfterEstimator {
 
@@ -13,7 +14,7 @@ final class RetryAfterEstimator {
     static final Duration LONGEST = Duration.ofSeconds(5);
     private static final long WINDOW_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** Where the measurement began. */
+    /** The number of completed attempts at one point in time. */
     private record ThroughputSample(long nanos, long completed) {}
 
     private volatile ThroughputSample start;
@@ -25,9 +26,9 @@ final class RetryAfterEstimator {
     }
 
     /**
-     * Called several times a second.
+     * Updates the measurement window. Called several times per second.
      *
-     * @param allBusy whether every thread is busy
+     * @param allBusy whether all threads are busy
      */
     void sample(long now, long completed, boolean allBusy) {
         if (!allBusy) {
@@ -40,14 +41,16 @@ final class RetryAfterEstimator {
     }
 
     /**
-     * @param completed attempts that ended since the node started
-     * @param queued attempts that wait
+     * Returns how long the caller should wait.
+     *
+     * @param completed the number of attempts that have finished since the node started
+     * @param queued the number of waiting attempts
      */
     Duration estimate(long now, long completed, int queued) {
         ThroughputSample begin = start;
         long elapsed = Math.max(0, now - begin.nanos());
         long done = completed - begin.completed();
-        // As long as nothing has ended, one takes at least that long.
+        // If no attempt has finished in the window, one attempt takes at least the elapsed time.
         double nanos = done <= 0 ? elapsed : (double) elapsed / done * (queued / 2 + 1);
         return Duration.ofNanos((long) Math.max(SHORTEST.toNanos(), Math.min(LONGEST.toNanos(), nanos)));
     }

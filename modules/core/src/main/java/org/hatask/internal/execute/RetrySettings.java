@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * {@link org.hatask.Retry} with placeholders resolved and configuration applied.
+ * The values of {@link org.hatask.Retry}, with placeholders resolved and configuration applied.
  *
  * @param maxAttempts how often the method may be started, at least 1
- * @param delay pause before the second attempt
- * @param multiplier growth of the pause, at least 1
- * @param maxDelay longest pause
- * @param jitter share of the pause that is random, 0 to less than 1
- * @param retryFor exceptions worth another attempt; empty means all
- * @param noRetryFor exceptions that are not; wins
+ * @param delay the pause before the second attempt
+ * @param multiplier the factor by which the pause grows, at least 1
+ * @param maxDelay the longest pause
+ * @param jitter the random fraction of the pause, from 0 (inclusive) to 1 (exclusive)
+ * @param retryFor the exceptions that are retried; empty means all
+ * @param noRetryFor the exceptions that are never retried; takes precedence over {@code retryFor}
  */
 public record RetrySettings(
         int maxAttempts,

@@ -17,12 +17,14 @@ import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An attempt that this node has taken on, and the context its method sees. Its monitor guards thread and stop: an interrupt
- * can only reach the thread while it runs this attempt, and never what the thread does next.
+ * An attempt that is queued or running on this node. Also serves as the {@link TaskContext} of the task's method.
+ *
+ * <p>The monitor guards the thread and the stop cause. An interrupt therefore reaches the thread only during this
+ * attempt, and never during the thread's next job.
  */
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
-    /** Why an attempt was told to stop. */
+    /** Why an attempt was stopped. */
     enum StopCause {
         TIMED_OUT,
         MASTERSHIP_LOST,
@@ -55,8 +57,8 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile @Nullable Integer argumentsHash;
 
     /**
-     * @param journal null when the task is not durable
-     * @param now when it is taken on
+     * @param journal null if the task is not durable
+     * @param now the time at which this node received the attempt
      */
     RunningAttempt(
             Attempt attempt,
@@ -73,7 +75,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         this.acceptedNanos = now;
     }
 
-    /** Its identity counts; its time tells where it stands in a set, cheaper than the object's own hash. */
+    /** Hashes the time of arrival, which is cheaper than the identity hash. Equality is still identity. */
     @Override
     public int hashCode() {
         return Long.hashCode(acceptedNanos);
@@ -93,7 +95,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return arguments.get();
     }
 
-    /** Caches the hash, because a drain asks for it every few milliseconds. */
+    /** Caches the hash, because a drain needs the value every few milliseconds. */
     int argumentsHash() {
         Integer hash = argumentsHash;
         if (hash == null) {
@@ -107,12 +109,12 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return Duration.ofNanos(nanoTime.getAsLong() - acceptedNanos);
     }
 
-    /** Since its method was called; zero while it waits for a thread. */
+    /** Returns the time since the method was called, or zero while the attempt is queued. */
     Duration runningFor() {
         return started ? Duration.ofNanos(nanoTime.getAsLong() - startedNanos) : Duration.ZERO;
     }
 
-    /** Whether its method was called or is about to be. Once it was told to stop, this stays as it is. */
+    /** Returns whether the method was called or is about to be called. The value does not change after a stop. */
     boolean hasStarted() {
         return started;
     }
@@ -122,16 +124,19 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return outcome;
     }
 
-    /** Sets the action that frees its slot just before the outcome is published. Must be called before the attempt is queued. */
+    /**
+     * Sets the action that frees the slot just before the outcome is published. Must be called before the attempt is
+     * queued.
+     */
     void releaseSlotWith(Runnable action) {
         releaseSlot = action;
     }
 
-    void complete(Outcome what) {
+    void complete(Outcome result) {
         if (releaseSlot != null) {
             releaseSlot.run();
         }
-        outcome.complete(what);
+        outcome.complete(result);
     }
 
     /** Returns the thread that runs the method now, if any. */
@@ -139,7 +144,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return thread;
     }
 
-    /** Records that the current thread blocks until this attempt has finished, and with it the threads that wait for the current one. */
+    /**
+     * Records that the current thread, and every thread that waits for the current thread, blocks until this attempt
+     * has finished.
+     */
     void blockCurrentThread() {
         List<Thread> threads = new ArrayList<>();
         threads.add(Thread.currentThread());
@@ -155,7 +163,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return blockedCallers;
     }
 
-    /** Stops the attempt because it can never continue. */
+    /** Stops the attempt because of a deadlock. */
     void stopDeadlocked(String reason) {
         if (stopReason() == null) {
             deadlock = "Task " + attempt + " was stopped to end a deadlock: " + reason;
@@ -205,7 +213,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return now - attempt.deadlineNanos() >= 0;
     }
 
-    /** The calling thread begins the method; false when it was stopped before. */
+    /** Binds the attempt to the current thread. Returns false if the attempt has already been stopped. */
     synchronized boolean tryStart(long now) {
         if (stop != null) {
             return false;
@@ -216,7 +224,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return true;
     }
 
-    /** The calling thread has ended the method; takes back an interrupt that came from here. */
+    /** Unbinds the current thread, and clears the interrupt flag if {@link #stop} has set the flag. */
     synchronized void detachThread() {
         thread = null;
         if (interrupted) {
@@ -225,7 +233,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         }
     }
 
-    /** Tells it to stop; the first reason counts. */
+    /** Stops the attempt by interrupting its thread. Only the first call has an effect. */
     void stop(StopCause reason) {
         Runnable action;
         synchronized (this) {
@@ -245,7 +253,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         }
     }
 
-    /** What to do when it is told to stop, for a method that goes on after it has returned; at once if it was told already. */
+    /**
+     * Sets an action to run on a stop, for an attempt that has no thread to interrupt. Runs the action immediately if
+     * the attempt is already stopped.
+     */
     void onStop(Runnable action) {
         synchronized (this) {
             onStop = action;
@@ -256,7 +267,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         action.run();
     }
 
-    /** Whether it was told to stop so long ago that nobody should wait for it to do so. */
+    /** Returns whether the attempt was stopped at least {@code grace} ago, so that further waiting is pointless. */
     synchronized boolean ignoresStop(Duration grace) {
         return stop != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
     }
@@ -266,8 +277,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /**
-     * Returns why the attempt has no outcome of its own, or null if it has one. Must be called as soon as the method has finished. A
-     * method may notice the end of the mastership before the interrupt arrives, by a failed check or by any exception.
+     * Returns the stop cause that replaces the method's own outcome, or null if there is none. Must be called as soon
+     * as the method has finished. A method may detect the loss of the mastership before the interrupt arrives, by a
+     * failed check or by any exception.
      */
     @Nullable
     StopCause stopReasonAtFinish(boolean threw) {
@@ -352,7 +364,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         if (hasLostMastership()) {
             failedMasterCheck = true;
             throw new StaleEpochException("Task " + attempt + " runs for the master of " + attempt.partition()
-                    + " in epoch " + attempt.epoch() + ", which this node no longer holds for certain");
+                    + " in epoch " + attempt.epoch() + ", but this node no longer holds a valid lease for that epoch");
         }
     }
 }

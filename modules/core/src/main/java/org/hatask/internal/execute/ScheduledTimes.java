@@ -19,7 +19,7 @@ public final class ScheduledTimes {
 
     private static final char SEPARATOR = '@';
 
-    /** Spring's scheduler waits by another clock, and may fire slightly early. */
+    /** Spring's scheduler uses another clock, and may fire slightly early. */
     private static final Duration EARLY = Duration.ofMillis(50);
 
     private static final Duration MAX_LOOKBACK = Duration.ofDays(2);

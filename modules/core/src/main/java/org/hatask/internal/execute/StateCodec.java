@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Values travel by their state, see {@link StateFormat}. */
+/** Serializes values by their fields, with {@link StateFormat}. Thread-safe. */
 public final class StateCodec implements ArgumentCodec {
 
     private static final Logger log = LoggerFactory.getLogger(StateCodec.class);
 
-    /** What a message needs beside its arguments or its result: names, signature and seal. */
+    /** The bytes of a message that are reserved for names, the signature and authentication. */
     private static final int ENVELOPE = 16 * 1024;
 
-    /** Of an exception's text, where more does not travel than that. */
+    /** The maximum length of the exception message that is sent in addition to the serialized exception. */
     private static final int MAX_MESSAGE_LENGTH = 8192;
 
-    /** Of a class, in whatever language it was written. */
+    /** Matches a class name of any JVM language. */
     private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
 
     private static final JsonFactory JSON = new JsonFactory();
@@ -44,7 +44,7 @@ public final class StateCodec implements ArgumentCodec {
     private final StateFormat format;
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
 
-    /** How the values of one task are written, made once. */
+    /** The formats for the values of one task, which are created once. */
     private record TaskFormats(
             StateFormat.Values arguments,
             StateFormat.Values result,
@@ -52,9 +52,10 @@ public final class StateCodec implements ArgumentCodec {
             StateFormat.Values errors) {}
 
     /**
-     * @param maxMessageSize bytes of the largest message between nodes, which bounds what travels
-     * @param packages of the application: values may be of any class in them and below, whatever is declared
-     * @param isBean recognizes the objects that are left out of exceptions
+     * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the size of values
+     * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
+     *     the signature does not declare them
+     * @param isBean recognizes Spring beans, which are omitted from exceptions
      */
     public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
         this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
@@ -66,7 +67,7 @@ public final class StateCodec implements ArgumentCodec {
     }
 
     private TaskFormats createFormats(TaskDefinition task) {
-        Class<?> home = task.method().getDeclaringClass();
+        Class<?> declaringClass = task.method().getDeclaringClass();
         Map<String, Type> arguments = new LinkedHashMap<>();
         Parameter[] parameters = task.method().getParameters();
         for (int i = 0; i < parameters.length; i++) {
@@ -78,10 +79,10 @@ public final class StateCodec implements ArgumentCodec {
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
         return new TaskFormats(
-                format.values(arguments, home, signature),
-                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), home, signature),
-                format.values(Map.of("checkpoint", Object.class), home, signature),
-                format.values(error, home, signature));
+                format.values(arguments, declaringClass, signature),
+                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature),
+                format.values(Map.of("checkpoint", Object.class), declaringClass, signature),
+                format.values(error, declaringClass, signature));
     }
 
     private static List<Type> signature(TaskDefinition task) {
@@ -104,7 +105,7 @@ public final class StateCodec implements ArgumentCodec {
             return formats(task).arguments().write(arguments);
         } catch (ValueCodecException e) {
             throw new TaskArgumentException(
-                    "Task " + task + " was not started on any node, as what it gets cannot travel: " + e.getMessage()
+                    "Task " + task + " was not started, because an argument cannot be serialized: " + e.getMessage()
                             + ".",
                     task.name(),
                     e);
@@ -117,7 +118,7 @@ public final class StateCodec implements ArgumentCodec {
             return formats(task).arguments().read(json, null);
         } catch (ValueCodecException e) {
             throw new CodecException(
-                    "The arguments of task " + task + " do not fit its parameters: " + e.getMessage(), e);
+                    "The arguments of task " + task + " do not match its parameters: " + e.getMessage(), e);
         }
     }
 
@@ -136,13 +137,13 @@ public final class StateCodec implements ArgumentCodec {
         try {
             return formats(task).result().write(result);
         } catch (ValueCodecException e) {
-            log.debug("The result of task {} is lost", task, e);
-            return writeLostResult("Task " + task + " was executed and is not executed again, but what it returned"
-                    + " cannot travel: " + e.getMessage() + ".");
+            log.debug("The result of task {} cannot be serialized; the caller receives a TaskResultException", task, e);
+            return writeLostResult("Task " + task
+                    + " was executed and is not retried, but its result cannot be serialized: " + e.getMessage() + ".");
         }
     }
 
-    /** A text, while all results are arrays. */
+    /** Writes a JSON string, which cannot be confused with a result because every result is a JSON array. */
     @Override
     public byte[] writeLostResult(String why) {
         byte[] quoted = JsonStringEncoder.getInstance().quoteAsUTF8(why);
@@ -157,7 +158,7 @@ public final class StateCodec implements ArgumentCodec {
         try (JsonParser parser = JSON.createParser(json)) {
             return String.valueOf(parser.nextTextValue());
         } catch (IOException e) {
-            return "What the task returned is lost";
+            return "The result of the task is lost";
         }
     }
 
@@ -174,7 +175,7 @@ public final class StateCodec implements ArgumentCodec {
         } catch (ValueCodecException e) {
             throw new TaskResultException(
                     "Task " + task
-                            + " was executed and is not executed again, but what it returned cannot be read here: "
+                            + " was executed and is not retried, but its result cannot be deserialized on this node: "
                             + e.getMessage() + ".",
                     task.name(),
                     null,
@@ -190,7 +191,7 @@ public final class StateCodec implements ArgumentCodec {
         try {
             return formats(task).checkpoint().write(value);
         } catch (ValueCodecException e) {
-            throw new CodecException("The checkpoint of task " + task + " cannot be kept: " + e.getMessage(), e);
+            throw new CodecException("The checkpoint of task " + task + " cannot be serialized: " + e.getMessage(), e);
         }
     }
 
@@ -202,7 +203,9 @@ public final class StateCodec implements ArgumentCodec {
             return type.cast(form.read(json, null)[0]);
         } catch (ValueCodecException | ClassCastException e) {
             throw new CodecException(
-                    "The checkpoint of task " + task + " is no " + type.getName() + ": " + e.getMessage(), e);
+                    "The checkpoint of task " + task + " cannot be deserialized as " + type.getName() + ": "
+                            + e.getMessage(),
+                    e);
         }
     }
 
@@ -216,16 +219,16 @@ public final class StateCodec implements ArgumentCodec {
         try {
             return errors.write(types, safeMessage(error), error);
         } catch (ValueCodecException e) {
-            log.debug("An exception travels as its text alone", e);
+            log.debug("An exception cannot be serialized; only its type and message are sent", e);
         }
         try {
             return errors.write(types, safeMessage(error), null);
         } catch (ValueCodecException e) {
-            throw new IllegalStateException("Texts can always be written", e);
+            throw new IllegalStateException("Failed to serialize the type and message of an exception", e);
         }
     }
 
-    /** An exception may have a message that fails. */
+    /** Returns the truncated message, or null if there is none or {@code getMessage} throws. */
     private static @Nullable String safeMessage(Throwable error) {
         try {
             String text = error.getMessage();
@@ -243,11 +246,12 @@ public final class StateCodec implements ArgumentCodec {
         try {
             parts = formats(task).errors().readErrors(json, nodeId);
         } catch (ValueCodecException e) {
-            throw new CodecException("The error of task " + task + " from node " + nodeId + " cannot be read", e);
+            throw new CodecException(
+                    "The exception of task " + task + " from node " + nodeId + " cannot be deserialized", e);
         }
         List<String> types = typeNames((String[]) parts[0]);
         if (types.isEmpty()) {
-            throw new CodecException("The error of task " + task + " from node " + nodeId + " has no type", null);
+            throw new CodecException("The exception of task " + task + " from node " + nodeId + " has no type", null);
         }
         if (parts[2] instanceof Throwable error && error.getClass().getName().equals(types.get(0))) {
             return new Outcome.Failed(error, types);
@@ -262,7 +266,7 @@ public final class StateCodec implements ArgumentCodec {
         return new Outcome.Failed(remote, types);
     }
 
-    /** Of classes, in whatever language they were written; none when one is something else. */
+    /** Returns the names, or an empty list if any of them is not a valid class name. */
     private static List<String> typeNames(String @Nullable [] names) {
         boolean areNames = names != null
                 && Arrays.stream(names)

@@ -13,36 +13,37 @@ import org.hatask.Role;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Placements;
-import org.springframework.format.annotation.DurationFormat;
-import org.springframework.format.datetime.standard.DurationFormatterUtils;
+import org.hatask.internal.text.Durations;
 import reactor.core.publisher.Mono;
 
 /**
- * A task as this node knows it.
+ * The resolved settings of a task on this node.
  *
- * @param name name in the cluster
- * @param formerNames names that it had in earlier versions of the application
- * @param beanName the bean whose method it is
+ * @param name the name of the task in the cluster
+ * @param formerNames the names in earlier versions of the application
+ * @param beanName the name of the bean that has the method
  * @param method the method, as declared by the bean's class
- * @param role which nodes may execute it
- * @param group whose master executes it, for tasks of a master; empty for the cluster's
- * @param retry when it is tried again
- * @param onNodeLoss whether it starts again when its node is lost or the engine interrupts it
- * @param timeout longest time of one attempt; of a direct call, unless this is the definition {@link #asRun()}
- * @param slowAfter an attempt that takes longer counts as slow
+ * @param role which nodes may execute the task
+ * @param group the group whose master executes a {@code MASTER} task; empty for the master of the cluster
+ * @param retry the retry settings
+ * @param onNodeLoss whether the task runs again after the loss of its node or an interruption by the engine
+ * @param timeout the maximum duration of one attempt; applies to direct calls, except in the result of {@link #asRun()}
+ * @param slowAfter the duration after which an attempt counts as slow
  * @param runLimits the limits of a durable task or a scheduled run
- * @param isRun whether this is the definition {@link #asRun()}
- * @param offRole what a call on a node without the role does
- * @param delivery what becomes of a call when its caller dies
+ * @param isRun whether this definition is the result of {@link #asRun()}
+ * @param offRole how a call on a node without the role is handled
+ * @param delivery whether a call is direct or durable
  * @param balance how one of several nodes is chosen
- * @param scheduled whether the method also is {@code @Scheduled}
- * @param timings when it is due by its {@code @Scheduled}; none where that is more often than can be written down, or once only
- * @param initialDelay until it is due for the first time, where no cron expression says so
- * @param misfire what becomes of planned times at which nobody could begin it
- * @param async whether it returns a {@code CompletableFuture} or a {@code Mono}, so that its caller need not wait
- * @param parameterTypes types of the arguments, with generics
- * @param resultType type of the result, with generics; what the future or {@code Mono} holds where it returns one
- * @param signature what must be the same on both nodes for arguments and result to be understood
+ * @param scheduled whether the method also has {@code @Scheduled}
+ * @param timings the timings from {@code @Scheduled}; empty if the method fires only once, or too often for a stored
+ *     schedule
+ * @param initialDelay the delay before the first run of a schedule without a cron expression
+ * @param misfire how missed scheduled times are handled
+ * @param async whether the method returns a {@code CompletableFuture} or a {@code Mono}, so that the caller does not
+ *     block
+ * @param parameterTypes the generic types of the parameters
+ * @param resultType the generic type of the result; for a future or {@code Mono}, the type of its value
+ * @param signature the parameter and result types as text, which must be equal on the calling and the executing node
  */
 public record TaskDefinition(
         String name,
@@ -72,14 +73,15 @@ public record TaskDefinition(
     /** Stands for no time limit: 146 years, which can be added to {@link System#nanoTime()} and still be compared. */
     public static final Duration NO_LIMIT = Duration.ofNanos(Long.MAX_VALUE / 2);
 
-    /** A task with at least this timeout is called too rarely to judge a node by the rate of its slow calls. */
+    /** A task with at least this timeout is called too rarely to measure a node's health by the rate of slow calls. */
     public static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
     /**
-     * The limits that the task declares itself. The defaults of direct calls do not apply to durable tasks and scheduled runs.
+     * The limits that the task declares itself. The defaults of direct calls do not apply to durable tasks and
+     * scheduled runs.
      *
-     * @param timeout longest time of one attempt, or {@link #NO_LIMIT}
-     * @param slowAfter an attempt that takes longer appears in the status; or {@link #NO_LIMIT}
+     * @param timeout the maximum duration of one attempt, or {@link #NO_LIMIT}
+     * @param slowAfter the duration after which an attempt appears in the status, or {@link #NO_LIMIT}
      */
     public record RunLimits(Duration timeout, Duration slowAfter) {
 
@@ -99,7 +101,10 @@ public record TaskDefinition(
                 : Stream.concat(Stream.of(name), formerNames.stream()).toList();
     }
 
-    /** Returns the definition for a durable task or a scheduled run: it has no default timeout, and never makes its node look slow. */
+    /**
+     * Returns the definition for a durable task or a scheduled run, which has no default timeout and never marks its
+     * node as slow.
+     */
     public TaskDefinition asRun() {
         return new TaskDefinition(
                 name,
@@ -129,7 +134,7 @@ public record TaskDefinition(
 
     /** Returns the timeout for messages, such as {@code 1m30s}. */
     public String timeoutText() {
-        return DurationFormatterUtils.print(timeout, DurationFormat.Style.COMPOSITE);
+        return Durations.format(timeout);
     }
 
     /** Returns the first of its names that the node has, or the current name if there is none or the node does not list its tasks. */
@@ -161,27 +166,27 @@ public record TaskDefinition(
                 : Placements.placement(group, group.isEmpty() ? BalanceSettings.NO_KEY : balance.keyParameter());
     }
 
-    /** Whether a call is recorded before it is executed. */
+    /** Returns whether a call is stored before execution. */
     public boolean isDurable() {
         return delivery == Delivery.DURABLE;
     }
 
-    /** Whether the cluster keeps its planned times and executes each of them once. */
+    /** Returns whether the task has a schedule that the cluster can store, to run each scheduled time once. */
     public boolean hasStorableSchedule() {
         return !timings.isEmpty();
     }
 
-    /** Whether executions of it are recorded: all of a durable task, and those at planned times. */
+    /** Returns whether the task uses the task store, as a durable task or for its schedule. */
     public boolean isStored() {
         return isDurable() || hasStorableSchedule();
     }
 
-    /** Whether it returns a {@code Mono}: to call it does nothing, to subscribe to it executes the task. */
+    /** Returns whether the method returns a {@code Mono}. The subscription then executes the task, not the call. */
     public boolean isReactive() {
         return method.getReturnType() == Mono.class;
     }
 
-    /** Identity is the name: a registry holds one definition of it. */
+    /** Compares by name, because a registry has one definition for each name. */
     @Override
     public boolean equals(Object other) {
         return other instanceof TaskDefinition that && name.equals(that.name);
@@ -192,7 +197,7 @@ public record TaskDefinition(
         return name.hashCode();
     }
 
-    /** The task in messages. */
+    /** Returns the name, for messages. */
     @Override
     public String toString() {
         return name;

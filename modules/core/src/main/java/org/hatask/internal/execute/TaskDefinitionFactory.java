@@ -31,6 +31,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.Timing;
 import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -49,15 +50,16 @@ import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
 
 /**
- * Reads {@link HaTask} from a bean's class, with placeholders and configuration applied, and makes sure that every task
- * can be intercepted and can travel. Thread-safe.
+ * Builds task definitions from the {@link HaTask} annotations of a bean's class, with placeholders and configuration
+ * applied. Validates that every task can be intercepted, and that its arguments and result are serializable.
+ * Thread-safe.
  */
 public final class TaskDefinitionFactory {
 
-    /** What can be counted in nanoseconds, as the engine does. */
+    /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
     private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
 
-    /** Annotations of methods that are no business of the bean's callers. */
+    /** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
     private static final List<String> CONTAINER_CALLBACKS = List.of(
             "jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy",
@@ -76,11 +78,11 @@ public final class TaskDefinitionFactory {
 
     /**
      * @param placeholders resolves <code>${…}</code>
-     * @param defaults where neither annotation nor configuration of the task say anything
-     * @param roles what a role that was written means in this cluster
+     * @param defaults the values for tasks whose annotation and configuration set none
+     * @param roles maps a declared role to the effective role in this cluster's topology
      * @param overrides {@code ha.tasks}, by task name
      * @param defaultBalance {@code ha.dispatch.balance}
-     * @param partitions how many the groups have that have more than one master; null where the cluster's master is the only one
+     * @param partitions the configured partition counts, by group; null if the topology has no groups
      */
     public TaskDefinitionFactory(
             UnaryOperator<String> placeholders,
@@ -97,21 +99,21 @@ public final class TaskDefinitionFactory {
         this.partitions = partitions;
     }
 
-    /** Whether the class has any task, cheaply enough to ask it of every bean. */
+    /** Returns whether the class has a task. The check is cheap enough for every bean. */
     public static boolean hasTasks(Class<?> beanClass) {
         return AnnotationUtils.isCandidateClass(beanClass, HaTask.class)
                 && !annotatedMethods(beanClass).isEmpty();
     }
 
-    /** The methods of a class that are tasks, whether they can be or not. */
+    /** Returns the methods that are declared as tasks, without validating them. */
     public static Set<Method> taskMethods(Class<?> beanClass) {
         return annotatedMethods(beanClass).keySet();
     }
 
     /**
-     * The tasks of a bean by method.
+     * Returns the tasks of a bean, by method.
      *
-     * @throws InvalidTaskException when one cannot be a task
+     * @throws InvalidTaskException if a method is not a valid task
      */
     public Map<Method, TaskDefinition> definitions(String beanName, Class<?> anyClass) {
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
@@ -122,13 +124,13 @@ public final class TaskDefinitionFactory {
         return tasks;
     }
 
-    /** Where the annotation stands, and whether it was written on the method itself. */
+    /** The annotation of a task, and whether the annotation is on the method rather than on a type. */
     private record FoundAnnotation(HaTask annotation, boolean onMethod) {}
 
     private static Map<Method, FoundAnnotation> annotatedMethods(Class<?> anyClass) {
-        // A proxy that is a subclass has methods of its own, and is no other type for that.
+        // A CGLIB proxy overrides the methods, so inspect the original class.
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
-        // Once for the class: it is asked of every bean of an application, while that starts.
+        // Look up the type annotations only once, because this method runs for every bean during startup.
         Map<Class<?>, HaTask> onTypes = annotatedTypes(beanClass);
         return MethodIntrospector.selectMethods(beanClass, (Method method) -> {
             HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
@@ -143,7 +145,7 @@ public final class TaskDefinitionFactory {
         });
     }
 
-    /** The class and its interfaces as far as they are annotated, the class first. */
+    /** Returns the annotations on the class and on its interfaces, starting with the class. */
     private static Map<Class<?>, HaTask> annotatedTypes(Class<?> beanClass) {
         Map<Class<?>, HaTask> found = new LinkedHashMap<>();
         Stream.concat(Stream.of(beanClass), Arrays.stream(ClassUtils.getAllInterfacesForClass(beanClass)))
@@ -156,7 +158,10 @@ public final class TaskDefinitionFactory {
         return found;
     }
 
-    /** On a class the annotation means all its public methods, on an interface those of the interface. */
+    /**
+     * An annotation on a class applies to all public methods. An annotation on an interface applies to that interface's
+     * methods.
+     */
     private static @Nullable HaTask annotationOfType(Map<Class<?>, HaTask> onTypes, Class<?> beanClass, Method method) {
         for (Map.Entry<Class<?>, HaTask> each : onTypes.entrySet()) {
             if (each.getKey() == beanClass || ClassUtils.hasMethod(each.getKey(), method)) {
@@ -166,7 +171,10 @@ public final class TaskDefinitionFactory {
         return null;
     }
 
-    /** Public, not static, and none that Java or Spring have declared or call: those are annotated one by one, if at all. */
+    /**
+     * Returns whether an annotation on a type applies to the method. Methods that Java or Spring declare or call must
+     * be annotated individually.
+     */
     private static boolean isBusinessMethod(Method method) {
         return Modifier.isPublic(method.getModifiers())
                 && !Modifier.isStatic(method.getModifiers())
@@ -245,41 +253,45 @@ public final class TaskDefinitionFactory {
                 : Modifier.isStatic(modifiers) ? "static" : Modifier.isFinal(modifiers) ? "final" : null;
         if (kind != null) {
             throw new InvalidTaskException(
-                    where + " is annotated with @HaTask but is " + kind
-                            + ", so that calls of it cannot be intercepted.",
-                    "Make it a public method that is neither static nor final.");
+                    where + " is annotated with @HaTask but is " + kind + ", so calls cannot be intercepted.",
+                    "Make the method public, and neither static nor final.");
         }
         if (Modifier.isFinal(beanClass.getModifiers()) && beanClass.getInterfaces().length == 0) {
             throw new InvalidTaskException(
-                    where
-                            + " is annotated with @HaTask but its class is final, so that calls of it cannot be intercepted.",
+                    where + " is annotated with @HaTask but its class is final, so calls cannot be intercepted.",
                     "Remove 'final' from class " + beanClass.getName()
                             + " (a record is final, too), or let it implement an interface with the method.");
         }
     }
 
-    /** An {@code @Async} proxy would carry the execution to a thread that knows nothing of it, and so dispatch it again. */
+    /**
+     * An {@code @Async} proxy would move the execution to a thread without the invoker's marker, which would dispatch
+     * the call again.
+     */
     private static void checkNotAsync(String where, Class<?> beanClass, Method method) {
         if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
                 || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)) {
             throw new InvalidTaskException(
                     where + " is annotated with @HaTask and with @Async.",
-                    "Remove @Async and let the method return a CompletableFuture: then no caller waits for it.");
+                    "Remove @Async and let the method return a CompletableFuture, so that callers do not block.");
         }
     }
 
-    /** A stream would have to be kept open between two nodes; and Spring subscribes to a scheduled publisher by itself. */
+    /**
+     * A stream would have to stay open between two nodes. A scheduled {@code Mono} is rejected because Spring
+     * subscribes to the {@code Mono} itself.
+     */
     private static void checkReactive(String where, Method method) {
         Class<?> result = method.getReturnType();
         if (result != Mono.class && Publisher.class.isAssignableFrom(result)) {
             throw new InvalidTaskException(
-                    where + " returns " + result.getName() + ", a stream, which cannot travel to another node.",
-                    "Return a Mono of what is needed, such as flux.collectList().");
+                    where + " returns " + result.getName() + ", but a stream cannot be sent to another node.",
+                    "Return a Mono instead, such as flux.collectList().");
         }
         if (result == Mono.class && !schedules(method).isEmpty()) {
             throw new InvalidTaskException(
                     where + " is annotated with @HaTask and with @Scheduled but returns a Mono.",
-                    "Let a scheduled task return void, and call mono.block() in it.");
+                    "Let the scheduled method return void, and call mono.block() inside the method.");
         }
     }
 
@@ -287,7 +299,10 @@ public final class TaskDefinitionFactory {
         return AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
     }
 
-    /** What is due more often than once a second, or only once, is no schedule of the cluster: the master's firing counts. */
+    /**
+     * Returns the timings for a stored schedule. Returns none if the method fires only once or more than once per
+     * second; Spring's scheduler on the master then fires the task.
+     */
     private List<Timing> timings(String where, Set<Scheduled> schedules) {
         List<Timing> timings = new ArrayList<>();
         for (Scheduled schedule : schedules) {
@@ -315,9 +330,9 @@ public final class TaskDefinitionFactory {
             return new Timing(cron, zone.isBlank() ? null : ZoneId.of(zone), null, null);
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new InvalidTaskException(
-                    where + " has a schedule that cannot be understood: " + e.getMessage() + ".",
-                    "Write it like @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\"): second, minute,"
-                            + " hour, day, month, weekday.");
+                    where + " has an invalid schedule: " + e.getMessage() + ".",
+                    "Use the form @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\")."
+                            + " The fields are second, minute, hour, day, month and weekday.");
         }
     }
 
@@ -330,45 +345,45 @@ public final class TaskDefinitionFactory {
                 .orElse(Duration.ZERO);
     }
 
-    /** As Spring understands it; null where nothing is said. */
+    /** Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set. */
     private @Nullable Duration resolveDuration(String where, String text, long number, TimeUnit unit) {
-        String written = placeholders.apply(text);
-        if (written.isBlank()) {
+        String declared = placeholders.apply(text);
+        if (declared.isBlank()) {
             return number < 0 ? null : Duration.of(number, unit.toChronoUnit());
         }
         try {
             return DurationFormatterUtils.detectAndParse(
-                    written, DurationFormat.Unit.fromChronoUnit(unit.toChronoUnit()));
+                    declared, DurationFormat.Unit.fromChronoUnit(unit.toChronoUnit()));
         } catch (IllegalArgumentException e) {
             throw new InvalidTaskException(
-                    where + " has a schedule that cannot be understood: '" + written + "' is no duration.",
-                    "Write it like 500ms, 30s or 10m.");
+                    where + " has an invalid schedule: '" + declared + "' is not a duration.",
+                    "Use a value such as 500ms, 30s or 10m.");
         }
     }
 
     private String name(String beanName, Method method, FoundAnnotation found) {
-        String written = placeholders.apply(found.annotation().name());
-        if (written.isBlank()) {
+        String declared = placeholders.apply(found.annotation().name());
+        if (declared.isBlank()) {
             return beanName + "." + method.getName();
         }
-        return found.onMethod() ? written : written + "." + method.getName();
+        return found.onMethod() ? declared : declared + "." + method.getName();
     }
 
     private List<String> formerNames(String where, Method method, FoundAnnotation found, TaskOverride override) {
         List<String> configured = override.formerNames();
-        List<String> written = configured != null
+        List<String> declared = configured != null
                 ? configured
                 : Stream.of(found.annotation().formerNames()).map(placeholders).toList();
-        if (written.stream().anyMatch(String::isBlank)) {
+        if (declared.stream().anyMatch(String::isBlank)) {
             throw new InvalidTaskException(
                     where + " has an empty former name.",
-                    "Write the whole name that the task had, such as formerNames = \"beanName.methodName\".");
+                    "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
         }
         String suffix = configured != null || found.onMethod() ? "" : "." + method.getName();
-        return written.stream().map(former -> former + suffix).toList();
+        return declared.stream().map(former -> former + suffix).toList();
     }
 
-    /** A long timeout alone declares a long task, whose calls must not make their node look slow. */
+    /** A long timeout implies a long-running task, whose calls must not mark their node as slow. */
     private Duration defaultSlowAfter(@Nullable Duration ownTimeout) {
         return ownTimeout != null && ownTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
                 ? Collections.max(List.of(defaults.slowAfter(), ownTimeout.dividedBy(2)))
@@ -380,23 +395,26 @@ public final class TaskDefinitionFactory {
             String where, String name, String attribute, @Nullable Duration override, String annotated) {
         Duration time = override;
         if (time == null) {
-            String written = placeholders.apply(annotated);
-            if (written.isBlank()) {
+            String declared = placeholders.apply(annotated);
+            if (declared.isBlank()) {
                 return null;
             }
-            time = parseDuration(where, attribute, written);
+            time = parseDuration(where, attribute, declared);
         }
         check(
                 where,
                 name,
                 attribute,
-                time.toString(),
+                time,
                 !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
                 "more than zero and less than 290 years");
         return Collections.min(List.of(time, TaskDefinition.NO_LIMIT));
     }
 
-    /** Empty where the cluster's master executes it: also where configuration takes the annotation's group away. */
+    /**
+     * Returns the task's group, or an empty string for the master of the cluster. An empty group in the configuration
+     * overrides the annotation.
+     */
     private String group(
             String where, String name, Method method, Role role, HaTask annotation, TaskOverride override) {
         String group = override.group() != null ? override.group() : placeholders.apply(annotation.group());
@@ -404,47 +422,53 @@ public final class TaskDefinitionFactory {
         if (group.isEmpty()) {
             if (hasKey && override.group() == null) {
                 throw new InvalidTaskException(
-                        where + " has a parameter with @MasterKey but no group whose masters share the keys.",
-                        "Name one: @HaTask(role = MASTER, group = \"accounts\"), and set ha.groups.accounts.partitions=64.");
+                        where + " has a parameter with @MasterKey but no group.",
+                        "Set a group, such as @HaTask(role = MASTER, group = \"accounts\"), and set"
+                                + " ha.groups.accounts.partitions=64.");
             }
             return group;
         }
         if (role != Role.MASTER) {
             throw new InvalidTaskException(
-                    where + " is for the master of group '" + group + "' but has the role " + role + ".",
-                    "Set role = MASTER, or take the group away; in the annotation or with ha.tasks.\"[" + name
+                    where + " has the group '" + group + "', which requires the role MASTER, but has the role " + role
+                            + ".",
+                    "Remove the group, or set role = MASTER in the annotation or with ha.tasks.\"[" + name
                             + "]\".role.");
         }
         if (!GROUP.matcher(group).matches()) {
             throw new InvalidTaskException(
-                    where + " is for the master of group '" + group + "', which is no name.",
-                    "Take up to 50 letters, digits, dots, hyphens and underscores.");
+                    where + " has the invalid group name '" + group + "'.",
+                    "Use up to 50 letters, digits, dots, hyphens and underscores.");
         }
         if (partitions == null) {
             return "";
         }
         if (hasKey && !partitions.containsKey(group)) {
             throw new InvalidTaskException(
-                    where + " has a parameter with @MasterKey, but how many masters share the keys of group '" + group
+                    where + " has a parameter with @MasterKey, but the number of partitions of group '" + group
                             + "' is not set.",
                     "Set ha.groups." + group
-                            + ".partitions=64, the same on every node: several for each node that there may be.");
+                            + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
         }
-        int masters = partitions.getOrDefault(group, 1);
-        boolean isRecorded = or(override.delivery(), annotation.delivery()) == Delivery.DURABLE
+        int partitionCount = partitions.getOrDefault(group, 1);
+        boolean isStored = or(override.delivery(), annotation.delivery()) == Delivery.DURABLE
                 || !schedules(method).isEmpty();
-        if (masters > 1 && (!hasKey || isRecorded)) {
+        if (partitionCount > 1 && (!hasKey || isStored)) {
             throw new InvalidTaskException(
-                    where + " is for group '" + group + "', which has " + masters + " masters, and "
-                            + (hasKey ? "is durable or scheduled." : "no parameter says which of them executes it."),
+                    where + " has the group '" + group + "' with " + partitionCount + " partitions, but "
+                            + (hasKey ? "is durable or scheduled." : "no parameter selects the partition."),
                     hasKey
-                            ? "Let it call another task that has the key, with delivery = DIRECT."
-                            : "Mark the parameter whose argument is the key with @MasterKey, or take another group.");
+                            ? "Move the group and the key to a second task with delivery = DIRECT, and call that task from"
+                                    + " this method."
+                            : "Annotate the key parameter with @MasterKey, or use another group.");
         }
         return group;
     }
 
-    /** Who calls a durable task does not wait for its value: it may come when the caller is long gone. */
+    /**
+     * The caller of a durable task cannot block for a value, because the task may finish long after the caller has
+     * stopped.
+     */
     private static Delivery delivery(
             String where, String name, Method method, HaTask annotation, TaskOverride override) {
         Delivery delivery = or(override.delivery(), annotation.delivery());
@@ -452,13 +476,12 @@ public final class TaskDefinitionFactory {
         if (delivery == Delivery.DURABLE && result != void.class && result != CompletableFuture.class) {
             throw new InvalidTaskException(
                     where + " is a durable task but returns " + result.getName() + ".",
-                    "Let it return void or a CompletableFuture of the value, or take delivery = DURABLE away (or"
-                            + " ha.tasks.\"[" + name + "]\".delivery).");
+                    "Return void or a CompletableFuture of the value, or remove delivery = DURABLE (or ha.tasks.\"["
+                            + name + "]\".delivery).");
         }
         return delivery;
     }
 
-    /** A task for the master has one candidate, so a default that needs a key need not bother it. */
     /** Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does. */
     private int partitionKey(String where, Method method, String group) {
         return partitions != null && partitions.getOrDefault(group, 1) > 1
@@ -474,39 +497,39 @@ public final class TaskDefinitionFactory {
             Delivery delivery,
             HaTask annotation,
             TaskOverride override) {
-        Balance written = or(override.balance(), annotation.balance());
-        Balance balance = written == Balance.DEFAULT ? defaultBalance : written;
+        Balance declared = or(override.balance(), annotation.balance());
+        Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
         int keyParameter = BalanceSettings.keyParameter(where, method, BalanceKey.class);
         if (delivery == Delivery.DURABLE) {
-            checkNotBalanced(where, name, written, keyParameter);
+            checkNotBalanced(where, name, declared, keyParameter);
             return new BalanceSettings(balance, keyParameter);
         }
         if (balance == Balance.CONSISTENT_HASH
                 && keyParameter == BalanceSettings.NO_KEY
-                && (role != Role.MASTER || written == balance)) {
+                && (role != Role.MASTER || declared == balance)) {
             throw new InvalidTaskException(
-                    where + " is balanced by consistent hash but no parameter is the key.",
-                    "Mark the parameter whose argument is the key with @BalanceKey, or choose another strategy with"
+                    where + " is balanced by consistent hash but has no key parameter.",
+                    "Annotate the key parameter with @BalanceKey, or choose another strategy with"
                             + " @HaTask(balance = …), ha.tasks.\"[" + name + "]\".balance or ha.dispatch.balance.");
         }
         return new BalanceSettings(balance, keyParameter);
     }
 
-    /** No strategy is asked for a durable task: what has no effect must not look as if it had one. */
-    private static void checkNotBalanced(String where, String name, Balance written, int keyParameter) {
-        if (written != Balance.DEFAULT) {
+    /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
+    private static void checkNotBalanced(String where, String name, Balance declared, int keyParameter) {
+        if (declared != Balance.DEFAULT) {
             throw new InvalidTaskException(
-                    where + " is a durable task with balance = " + written
-                            + ", but durable tasks are not balanced: nodes take what they have places for.",
-                    "Take the balance away from @HaTask (or ha.tasks.\"[" + name
-                            + "]\".balance), or delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+                    where + " is a durable task with balance = " + declared
+                            + ", but durable tasks are not balanced: each node claims tasks when it has free slots.",
+                    "Remove balance from @HaTask (or ha.tasks.\"[" + name
+                            + "]\".balance), or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
         }
         if (keyParameter != BalanceSettings.NO_KEY) {
             throw new InvalidTaskException(
                     where
-                            + " is a durable task with @BalanceKey, but durable tasks are not balanced, so that tasks with the"
-                            + " same key may be executed on any nodes, and at the same time.",
-                    "Take @BalanceKey away, or delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+                            + " is a durable task with @BalanceKey, but durable tasks are not balanced."
+                            + " Tasks with the same key may run on different nodes at the same time.",
+                    "Remove @BalanceKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
         }
     }
 
@@ -557,11 +580,12 @@ public final class TaskDefinitionFactory {
     }
 
     private static void check(
-            String where, String name, String attribute, Object value, boolean good, String expected) {
-        if (!good) {
+            String where, String name, String attribute, Object value, boolean valid, String expected) {
+        if (!valid) {
             throw new InvalidTaskException(
-                    where + " has " + attribute + " = " + value + ".",
-                    "It must be " + expected + "; set it in the annotation or with ha.tasks.\"[" + name + "]\"."
+                    where + " has " + attribute + " = "
+                            + (value instanceof Duration duration ? Durations.format(duration) : value) + ".",
+                    "The value must be " + expected + ". Set it in the annotation or with ha.tasks.\"[" + name + "]\"."
                             + attribute + ".");
         }
     }
@@ -571,8 +595,8 @@ public final class TaskDefinitionFactory {
             return DurationFormatterUtils.detectAndParse(text);
         } catch (IllegalArgumentException e) {
             throw new InvalidTaskException(
-                    where + " has " + attribute + " = '" + text + "', which is no duration.",
-                    "Write it like 500ms, 30s or 10m.");
+                    where + " has " + attribute + " = '" + text + "', which is not a duration.",
+                    "Use a value such as 500ms, 30s or 10m.");
         }
     }
 
@@ -591,23 +615,23 @@ public final class TaskDefinitionFactory {
         Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
         if (!async && Future.class.isAssignableFrom(method.getReturnType())) {
             throw new InvalidTaskException(
-                    where + " returns " + method.getReturnType().getName() + ", which cannot travel to another node.",
+                    where + " returns " + method.getReturnType().getName() + ", which cannot be sent to another node.",
                     "Return the value itself, void, or a CompletableFuture or Mono of the value.");
         }
         Type type = async ? ResolvableType.forType(declared).getGeneric(0).getType() : declared;
         if (type != void.class && type != Void.class) {
-            requireSerializable(where, "what it returns", type);
+            requireSerializable(where, "result", type);
         }
         return type;
     }
 
-    private void requireSerializable(String where, String what, Type type) {
-        String problem = format.findProblem(what, type);
+    private void requireSerializable(String where, String label, Type type) {
+        String problem = format.findProblem(label, type);
         if (problem != null) {
             throw new InvalidTaskException(
                     where + " cannot be called on another node: " + problem + ".",
-                    "Pass what the method needs of it instead, as a record for example, or declare the field transient: then"
-                            + " it stays behind.");
+                    "Pass only the data that the method needs, for example as a record, or declare the field"
+                            + " transient to exclude it from serialization.");
         }
     }
 

@@ -29,12 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the attempts of this node, of other nodes and of durable tasks, all in the same way and never on the caller's thread. They differ only
- * in the limit that applies to them; see {@link TaskThreads}. This class admits, tracks and stops attempts; {@link MethodCaller} calls their methods.
+ * Runs local, remote and durable attempts, all in the same way and never on the caller's thread. They differ only in
+ * the limit that applies; see {@link TaskThreads}. This class admits, tracks and stops attempts. {@link MethodCaller}
+ * calls their methods.
  *
- * <p>Every attempt is entered into {@link #running} <em>before</em> it is admitted. Whoever forbids something (a drain, the
- * end of a mastership) first makes the condition true that admission checks, and then goes through the running ones: so an
- * attempt either is refused or is found. A watchdog goes through them twenty times a second and stops what is overdue.
+ * <p>Thread-safe. Every attempt is added to {@link #running} <em>before</em> the admission check. A drain or a demotion
+ * first changes the state that admission checks, and then scans the running attempts. So every attempt is either
+ * refused or found by the scan. A watchdog thread stops overdue attempts, twenty times per second.
  */
 public final class TaskExecutor implements AutoCloseable {
 
@@ -71,10 +72,10 @@ public final class TaskExecutor implements AutoCloseable {
     private volatile @Nullable String suspicion;
 
     /**
-     * How fast a task is executed.
+     * The load counters of one task.
      *
-     * @param completed attempts of other nodes that have finished
-     * @param abandoned attempts of this node that still run although their callers have stopped waiting
+     * @param completed the number of remote attempts that have finished
+     * @param abandoned the number of local attempts that still run although their callers have stopped waiting
      */
     private record TaskThroughput(LongAdder completed, RetryAfterEstimator retryAfter, AtomicInteger abandoned) {}
 
@@ -86,10 +87,10 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * @param self this node
-     * @param nanoTime monotonic clock, the one of the attempts' deadlines
-     * @param observer told of every attempt that begins here
-     * @param callerContext what tasks know of their caller beside the arguments
+     * @param self supplies this node
+     * @param nanoTime the monotonic clock on which the deadlines of attempts are based
+     * @param observer is notified of every attempt that starts on this node
+     * @param callerContext restores the caller's thread-bound values for the task
      */
     public TaskExecutor(
             ExecutorSettings settings,
@@ -117,18 +118,16 @@ public final class TaskExecutor implements AutoCloseable {
         this.watchdog.start();
     }
 
-    /**
-     * Runs the attempt on a thread of the pool. The future completes with what became of it, never exceptionally.
-     */
+    /** Runs an attempt from another node. The future completes with the outcome, never exceptionally. */
     public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments) {
         return submit(attempt, arguments, null);
     }
 
     /**
-     * The same for an attempt of a durable task, which does not wait for a thread here: its time would go by, and other nodes may be
-     * idle.
+     * Runs a remote or durable attempt. A durable attempt is refused rather than queued, because its timeout would be
+     * running while other nodes may be idle.
      *
-     * @param journal where it writes what it says of itself; null when the task is not durable
+     * @param journal stores the progress and checkpoints; null if the task is not durable
      */
     public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         RunningAttempt entry = register(attempt, arguments, journal);
@@ -136,16 +135,16 @@ public final class TaskExecutor implements AutoCloseable {
             return entry.outcome();
         }
         String task = entry.taskName();
-        TaskThroughput pace = throughput(task);
+        TaskThroughput throughput = throughput(task);
         boolean counted = journal == null && attempt.depth() == 0;
         if (counted && !admitted.tryAcquire(task)) {
-            finishWithoutRunning(entry, busyRefusal(entry, pace));
+            finishWithoutRunning(entry, busyRefusal(entry, throughput));
             return entry.outcome();
         }
         CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
             if (counted) {
                 if (entry.hasStarted()) {
-                    pace.completed().increment();
+                    throughput.completed().increment();
                 }
                 admitted.release(task);
             }
@@ -157,13 +156,14 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Runs an attempt that this node has called itself. It is not refused for a full queue. Cancelling or completing the returned future stops
-     * the attempt.
+     * Runs an attempt that this node has called itself. A full queue does not refuse such an attempt. Cancelling or
+     * completing the returned future stops the attempt.
      *
-     * <p>If the method returns no future, the current thread must wait for the outcome. Such an attempt starts at once: the number of callers
-     * already limits the number of attempts.
+     * <p>If the method returns no future, the current thread must wait for the outcome. Such an attempt starts at once,
+     * because the number of callers already limits the number of attempts.
      *
-     * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock with its caller
+     * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock
+     *     with its caller
      */
     public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments, Decorator decorator) {
         RunningAttempt entry = register(attempt, arguments, null);
@@ -205,7 +205,7 @@ public final class TaskExecutor implements AutoCloseable {
     private void start(RunningAttempt entry, @Nullable FairPool pool, Decorator decorator) {
         String task = entry.taskName();
         Runnable body = () -> execute(entry, decorator);
-        // What waits for a thread and is told to stop does not begin any more, so nobody need wait for that thread.
+        // A queued attempt that is stopped will never start, so its outcome can be published immediately.
         entry.onStop(() -> {
             if (!entry.hasStarted()) {
                 if (pool != null) {
@@ -214,21 +214,21 @@ public final class TaskExecutor implements AutoCloseable {
                 finishWithoutRunning(entry, notStarted(entry));
             }
         });
-        boolean taken = true;
+        boolean accepted = true;
         try {
             if (pool == null) {
                 threads.start(body);
             } else if (entry.isDurable()) {
                 // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
                 entry.releaseSlotWith(() -> pool.releaseSlotEarly(body));
-                taken = pool.executeNow(task, body);
+                accepted = pool.executeNow(task, body);
             } else {
                 pool.execute(task, body);
             }
         } catch (RejectedExecutionException e) {
-            taken = false;
+            accepted = false;
         }
-        if (!taken) {
+        if (!accepted) {
             finishWithoutRunning(entry, busyRefusal(entry, throughput(task)));
         }
     }
@@ -243,22 +243,26 @@ public final class TaskExecutor implements AutoCloseable {
                                 new LongAdder(), new RetryAfterEstimator(nanoTime.getAsLong()), new AtomicInteger()));
     }
 
-    private Outcome.Refused busyRefusal(RunningAttempt entry, TaskThroughput pace) {
+    private Outcome.Refused busyRefusal(RunningAttempt entry, TaskThroughput throughput) {
         int threads = settings.threads();
         int others = admitted.used(entry.taskName());
         int waiting = Math.max(0, others - threads);
-        String what = "node " + self.get().id() + " runs " + Math.min(others, threads) + " calls of it and " + waiting
-                + " more wait";
+        String message = "node " + self.get().id() + " is busy with " + Math.min(others, threads) + " running and "
+                + waiting + " queued calls of this task";
         return drains.isShuttingDown()
-                ? new Outcome.Refused(Refusal.DRAINING, what)
+                ? new Outcome.Refused(Refusal.DRAINING, message)
                 : new Outcome.Refused(
                         Refusal.BUSY,
-                        what,
-                        pace.retryAfter()
-                                .estimate(nanoTime.getAsLong(), pace.completed().sum(), waiting));
+                        message,
+                        throughput
+                                .retryAfter()
+                                .estimate(
+                                        nanoTime.getAsLong(),
+                                        throughput.completed().sum(),
+                                        waiting));
     }
 
-    /** Registers the attempt; its outcome is complete on return if this node refuses it. */
+    /** Registers the attempt. If this node refuses the attempt, the outcome is already complete on return. */
     private RunningAttempt register(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
         RunningAttempt entry = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
@@ -270,10 +274,10 @@ public final class TaskExecutor implements AutoCloseable {
         return entry;
     }
 
-    private void finishWithoutRunning(RunningAttempt entry, Outcome what) {
+    private void finishWithoutRunning(RunningAttempt entry, Outcome outcome) {
         entry.detachThread();
         running.remove(entry);
-        entry.complete(what);
+        entry.complete(outcome);
     }
 
     /** Runs on the attempt's thread, and throws nothing. */
@@ -302,7 +306,7 @@ public final class TaskExecutor implements AutoCloseable {
             finishWithoutRunning(entry, entry.stopReason() == null ? badArgumentsRefusal(entry, e) : notStarted(entry));
             return;
         }
-        // That may have taken long, and what was allowed before it is not any more.
+        // Check again, because deserialization may have taken a long time.
         now = nanoTime.getAsLong();
         refused = admit(entry, entry.isDurable(), now);
         if (refused != null || entry.stopReason() != null) {
@@ -322,12 +326,14 @@ public final class TaskExecutor implements AutoCloseable {
         }
         Attempt attempt = entry.details();
         log.error(
-                "The arguments of task {} of node {} cannot be read: a class of theirs fails. The call fails with that",
+                "Failed to deserialize the arguments of task {} called by node {}; the attempt is refused."
+                        + " Fix the argument class that caused this error",
                 attempt,
                 attempt.callerNode(),
                 e);
         return new Outcome.Refused(
-                Refusal.BAD_ARGUMENTS, "reading them ended with " + e.getClass().getName());
+                Refusal.BAD_ARGUMENTS,
+                "deserializing the arguments failed with " + e.getClass().getName());
     }
 
     private void finish(RunningAttempt entry, Outcome outcome, long tookNanos) {
@@ -341,17 +347,19 @@ public final class TaskExecutor implements AutoCloseable {
         entry.complete(outcome);
     }
 
-    /** Whether this node may start the attempt now; null when it may. */
+    /** Returns why this node must not start the attempt now, or null if the attempt may start. */
     private Outcome.@Nullable Refused admit(RunningAttempt entry, boolean stored, long now) {
         Attempt attempt = entry.details();
         Node node = self.get();
         if (!node.acceptsTasks()) {
-            return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " executes no tasks");
+            return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
         }
         if (mastership.isRejected()) {
             return new Outcome.Refused(
                     Refusal.NOT_ACCEPTING,
-                    "node " + node.id() + " is out of the cluster, because it declares tasks differently; see its log");
+                    "node " + node.id()
+                            + " is excluded from the cluster, because its task declarations conflict with those of other"
+                            + " nodes; see its log");
         }
         Outcome.Refused drained = drains.refusal(node, entry, stored, now);
         if (drained != null) {
@@ -359,10 +367,11 @@ public final class TaskExecutor implements AutoCloseable {
         }
         String suspected = suspicion;
         if (suspected != null) {
-            return new Outcome.Refused(Refusal.SUSPECT, "node " + node.id() + " takes no tasks: " + suspected);
+            return new Outcome.Refused(
+                    Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
         }
         if (now - attempt.deadlineNanos() >= 0) {
-            return new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
+            return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
         return attempt.task().role() == Role.MASTER
                 ? masterAdmission.refusal(attempt.partition(), attempt.epoch(), node.id())
@@ -372,7 +381,7 @@ public final class TaskExecutor implements AutoCloseable {
     /**
      * Returns whether this node would start a stored attempt of the task now.
      *
-     * @param partition whose master executes it
+     * @param partition the partition of the attempt
      */
     public boolean admits(TaskDefinition task, Partition partition) {
         long now = nanoTime.getAsLong();
@@ -391,7 +400,6 @@ public final class TaskExecutor implements AutoCloseable {
                 == null;
     }
 
-    /** What tasks know of their caller beside the arguments. */
     public CallerContext callerContext() {
         return callerContext;
     }
@@ -418,16 +426,17 @@ public final class TaskExecutor implements AutoCloseable {
     private static Outcome notStarted(RunningAttempt entry) {
         RunningAttempt.StopCause stop = entry.stopReason();
         return switch (stop == null ? RunningAttempt.StopCause.SHUTDOWN : stop) {
-            case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "its time was over before it could start");
+            case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
             case MASTERSHIP_LOST ->
-                new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before it could start");
+                new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before the attempt could start");
             case CALLER_GONE ->
-                new Outcome.Refused(Refusal.TOO_LATE, "its caller had left the cluster before it could start");
+                new Outcome.Refused(
+                        Refusal.TOO_LATE, "the calling node left the cluster before the attempt could start");
             case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, entry.deadlock());
-            case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before it could start");
+            case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before the attempt could start");
             case CALLER_GAVE_UP ->
                 entry.isDurable()
-                        ? new Outcome.Refused(Refusal.TOO_LATE, "it was told to stop before it could start")
+                        ? new Outcome.Refused(Refusal.TOO_LATE, "the attempt was cancelled before it could start")
                         : new Outcome.Cancelled();
         };
     }
@@ -448,7 +457,7 @@ public final class TaskExecutor implements AutoCloseable {
                 if (unreported != null) {
                     Throwable error = unreported;
                     unreported = null;
-                    log.error("The watchdog of running tasks failed; it continues", error);
+                    log.error("The task watchdog failed with an unexpected error and continues", error);
                 }
                 drains.advance(nanoTime.getAsLong());
                 long now = System.nanoTime();
@@ -461,7 +470,7 @@ public final class TaskExecutor implements AutoCloseable {
                     deadlocks.check(running, threads.pools());
                 }
             } catch (RuntimeException | Error e) {
-                // Logged in the next round: there may be no memory for it now.
+                // Log the error in the next round, because the heap may be full now.
                 unreported = e;
             }
         }
@@ -469,15 +478,16 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void watch() {
         long now = nanoTime.getAsLong();
-        throughputs.forEach((task, pace) ->
-                pace.retryAfter().sample(now, pace.completed().sum(), admitted.used(task) >= settings.threads()));
+        throughputs.forEach((task, throughput) -> throughput
+                .retryAfter()
+                .sample(now, throughput.completed().sum(), admitted.used(task) >= settings.threads()));
         for (RunningAttempt entry : running) {
             Throwable error = entry.engineError();
             if (error == null) {
                 stopIfOverdue(entry, now);
             } else {
                 finishWithoutRunning(entry, new Outcome.Unknown("the executor failed with " + error, false));
-                log.error("The executor failed while it ran task {}; the outcome is unknown", entry.details(), error);
+                log.error("The executor failed while running task {}; the outcome is unknown", entry.details(), error);
             }
         }
         threads.pools().forEach(FairPool::resume);
@@ -486,7 +496,7 @@ public final class TaskExecutor implements AutoCloseable {
     private static void stopIfOverdue(RunningAttempt entry, long now) {
         if (entry.isOverdue(now) && entry.stopReason() == null) {
             log.warn(
-                    "Task {} is told to stop after its timeout of {}",
+                    "Task {} exceeded its timeout of {}; interrupting it",
                     entry.details(),
                     entry.details().task().timeoutText());
             entry.stop(RunningAttempt.StopCause.TIMED_OUT);
@@ -513,16 +523,17 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * @param attempt what runs for too long
-     * @param runningFor since its method was called
-     * @param excess since its timeout
+     * An attempt that is still running after its timeout.
+     *
+     * @param runningFor the time since the method was called
+     * @param excess the time since the timeout
      */
     public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
 
     /**
-     * From now on refuses everything new, for a task that is stuck here; what only waits for a thread is refused, too.
+     * Refuses all new and queued attempts from now on, because a task is stuck on this node.
      *
-     * @param reason for messages; null means to take work again
+     * @param reason a clause for messages, or null to accept attempts again
      */
     public void setSuspect(@Nullable String reason) {
         suspicion = reason;
@@ -538,41 +549,44 @@ public final class TaskExecutor implements AutoCloseable {
                         && frame.getMethodName().equals("exit"));
     }
 
-    /** Tells a running or queued attempt that its caller gave up; nothing happens when there is none. */
+    /** Stops a running or queued attempt that its caller has cancelled. Does nothing if there is no such attempt. */
     public void cancel(String taskId, int attemptNumber, String reason) {
         for (RunningAttempt entry : running) {
             if (entry.details().number() == attemptNumber
                     && entry.details().taskId().equals(taskId)) {
-                log.debug("Task {} is told to stop: {}", entry.details(), reason);
+                log.debug("Cancelling task {}: {}", entry.details(), reason);
                 entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         }
     }
 
     /**
-     * Tells running and queued attempts that nobody waits for them any more, since the process that called has left the
-     * cluster; nothing happens to those that were told to stop before. Unlike after {@link #cancel} their outcome is not
-     * "cancelled": should that process come back and ask, it has not given up.
+     * Stops the running and queued attempts of a caller that has left the cluster. Unlike after {@link #cancel}, the
+     * outcome is not {@link Outcome.Cancelled}: the caller has not cancelled anything, and may return to query the
+     * outcome.
      *
-     * @param whose which attempts are of that process
+     * @param ofCaller selects the attempts of that caller
      */
-    public void stopForDepartedCaller(Predicate<Attempt> whose) {
-        List<RunningAttempt> theirs =
-                running.stream().filter(entry -> whose.test(entry.details())).toList();
-        // What only waits comes first: the end of the others would start it.
-        theirs.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopOrphan);
-        theirs.forEach(TaskExecutor::stopOrphan);
+    public void stopForDepartedCaller(Predicate<Attempt> ofCaller) {
+        List<RunningAttempt> orphans =
+                running.stream().filter(entry -> ofCaller.test(entry.details())).toList();
+        // Stop the queued attempts first. Otherwise they would start in the slots that the running attempts free.
+        orphans.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopOrphan);
+        orphans.forEach(TaskExecutor::stopOrphan);
     }
 
     private static void stopOrphan(RunningAttempt entry) {
         if (entry.stopReason() == null) {
             Attempt attempt = entry.details();
-            log.info("Task {} is told to stop: its caller {} has left the cluster", attempt, attempt.callerNode());
+            log.info(
+                    "Interrupting task {}, because the calling node {} has left the cluster",
+                    attempt,
+                    attempt.callerNode());
             entry.stop(RunningAttempt.StopCause.CALLER_GONE);
         }
     }
 
-    /** Which tasks for the master may begin here; closed until it is opened. */
+    /** Returns the admission check for {@code MASTER} tasks, which is initially closed. */
     public MasterAdmission masterAdmission() {
         return masterAdmission;
     }
@@ -582,7 +596,7 @@ public final class TaskExecutor implements AutoCloseable {
         return drains;
     }
 
-    /** Whether an attempt for the master of this partition runs that has taken longer than this, or usually does. */
+    /** Returns whether a running {@code MASTER} attempt of the partition has reached this duration, or usually does. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
         return running.stream()
                 .filter(entry -> entry.isForMasterOf(partition) && !entry.ignoresStop(Drain.STOP_WAIT))
@@ -592,13 +606,13 @@ public final class TaskExecutor implements AutoCloseable {
                 });
     }
 
-    /** The mastership of this epoch is over: stops the tasks that run under it. */
+    /** Stops the attempts that run under this epoch, because the mastership has ended. */
     public void stopMasterTasks(Partition partition, long epoch) {
         drains.removeHandOver(partition, epoch);
         for (RunningAttempt entry : running) {
             if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
                 log.warn(
-                        "Task {} is told to stop: the mastership of {} in epoch {} is over",
+                        "Interrupting task {}, because the mastership of {} in epoch {} has ended",
                         entry.details(),
                         partition,
                         epoch);
@@ -607,7 +621,7 @@ public final class TaskExecutor implements AutoCloseable {
         }
     }
 
-    /** The attempts that run here now, the oldest first. */
+    /** Returns the running and queued attempts, oldest first. */
     public List<AttemptSummary> running() {
         List<AttemptSummary> list = new ArrayList<>();
         for (RunningAttempt entry : running) {
@@ -619,13 +633,13 @@ public final class TaskExecutor implements AutoCloseable {
         return list;
     }
 
-    /** How long the task usually runs here: the median of its last successful runs; null before the first. */
+    /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */
     public @Nullable Duration usualDuration(String taskName) {
         RecentDurations last = durations.get(taskName);
         return last == null ? null : last.sorted().percentile(50);
     }
 
-    /** How often the task has run here with success. */
+    /** Returns how often the task has succeeded on this node. */
     public long successCount(String taskName) {
         RecentDurations last = durations.get(taskName);
         return last == null ? 0 : last.count();
@@ -635,31 +649,33 @@ public final class TaskExecutor implements AutoCloseable {
         return running.size();
     }
 
-    /** How many attempts of one task may run for other nodes at the same time. */
+    /** Returns how many remote attempts of one task may run concurrently. */
     public int threads() {
         return settings.threads();
     }
 
-    /** How many attempts wait for a thread. */
+    /** Returns how many attempts are waiting for a thread. */
     public int queued() {
         return threads.pools().stream().mapToInt(FairPool::waiting).sum();
     }
 
-    /** How many of one task may wait. */
+    /** Returns how many attempts of one task may wait for a thread. */
     public int queueCapacity() {
         return settings.queueCapacity();
     }
 
     /**
-     * @param task its name
-     * @param taskId id of the execution
-     * @param attempt number of the attempt
-     * @param callerNode whose call it is
-     * @param age since it was taken on
+     * A running or queued attempt, for reports.
+     *
+     * @param task the name of the task
+     * @param taskId the id of the call
+     * @param attempt the number of the attempt
+     * @param callerNode the id of the calling node
+     * @param age the time since this node received the attempt
      */
     public record AttemptSummary(String task, String taskId, int attempt, String callerNode, Duration age) {}
 
-    /** Stops what still runs and refuses what still waits. */
+    /** Stops the running attempts, and refuses the queued attempts. */
     @Override
     public void close() {
         drains.close();

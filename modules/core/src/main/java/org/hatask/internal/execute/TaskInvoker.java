@@ -14,8 +14,8 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * Calls a task's method on its bean, through the bean's proxy so that transactions and other advice apply, but past the
- * dispatch: a marker on the thread tells the interceptor that this call is the execution itself.
+ * Calls a task's method through the bean's proxy, so that transactions and other advice apply. A thread-local marker
+ * prevents the interceptor from dispatching this call again. Thread-safe.
  */
 public final class TaskInvoker {
 
@@ -27,7 +27,7 @@ public final class TaskInvoker {
         this.beans = beans;
     }
 
-    /** The class loader of the application. */
+    /** Returns the class loader of the application. */
     @Nullable
     ClassLoader classLoader() {
         return beans instanceof ConfigurableBeanFactory own
@@ -35,7 +35,9 @@ public final class TaskInvoker {
                 : ClassUtils.getDefaultClassLoader();
     }
 
-    /** Calls the method and throws what it throws. A {@code Mono} is subscribed to, and what comes of it is a future. */
+    /**
+     * Calls the method, and rethrows its exception. A returned {@code Mono} is subscribed to and converted to a future.
+     */
     public @Nullable Object invoke(TaskDefinition task, @Nullable Object[] arguments) throws Exception {
         Object bean = beans.getBean(task.beanName());
         Method method = invocableMethods.computeIfAbsent(task.name(), name -> {
@@ -68,8 +70,8 @@ public final class TaskInvoker {
     }
 
     /**
-     * For the interceptor: whether the call of this task on this thread is the one made by {@link #invoke}. Answers so only
-     * once, since calls the method makes in turn are calls of their own.
+     * Returns whether the current call of this task comes from {@link #invoke}. Clears the marker, because nested calls
+     * of the same task must be dispatched.
      */
     public boolean consumeMarker(TaskDefinition task) {
         TaskDefinition marked = executing.get();

@@ -5,13 +5,14 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches calls and attempts, to measure or trace them; what it hears changes nothing. It is told on the way of every call,
- * local ones included, by the thread that makes the step: its methods must be quick, must not block and must not throw. Those
- * of one call, one try and one run are called one after the other, though not always by the same thread.
+ * Observes calls and attempts for metrics and tracing, without influencing them.
+ *
+ * <p>The methods run on the path of every call, including local calls. They must be fast, and must neither block nor
+ * throw. The notifications for one call, attempt or run are sequential, but may come from different threads.
  */
 public interface TaskObserver {
 
-    /** Watches nothing. */
+    /** Ignores all events. */
     TaskObserver NONE = new TaskObserver() {
         @Override
         public CallObserver callStarted(TaskDefinition task, String taskId) {
@@ -24,26 +25,28 @@ public interface TaskObserver {
         }
     };
 
-    /** One that tells all of them, in this order. */
+    /** Returns an observer that notifies all of these observers in order. */
     static TaskObserver of(List<TaskObserver> observers) {
         return observers.stream().reduce(CompositeObserver::new).orElse(NONE);
     }
 
     /**
-     * A call of the task was made on this node. Told on the caller's thread. What is recorded to be executed some time, a
-     * durable task, is no call; its attempts are told where they run.
+     * Reports a direct call, on the caller's thread. Durable tasks are not reported here, but only by
+     * {@link #runStarted} on the executing node.
      *
-     * @param taskId id of the execution
+     * @param taskId the id of the call
      */
     CallObserver callStarted(TaskDefinition task, String taskId);
 
-    /** The method of an attempt is about to be called on this node. Told on the thread that calls it. */
+    /**
+     * Reports that the method of an attempt is about to run on this node. Called on the thread that runs the method.
+     */
     RunObserver runStarted(Attempt attempt, AttemptOrigin origin);
 
-    /** A call under way. */
+    /** Observes one call on the calling node. */
     interface CallObserver {
 
-        /** Watches nothing. */
+        /** Ignores all events. */
         CallObserver NONE = new CallObserver() {
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
@@ -55,73 +58,77 @@ public interface TaskObserver {
         };
 
         /**
-         * An attempt is about to be made on a node. When that does not take it, the same attempt may be made on another: its
-         * number tells.
+         * Reports that an attempt is about to be sent to a node. If that node does not accept the attempt, the same
+         * attempt number may be reported again for another node.
          *
-         * @param here whether it is this node
+         * @param here whether the node is this node
          */
         AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here);
 
         /**
-         * It is over, told once.
+         * Reports the end of the call, exactly once.
          *
-         * @param error what its caller gets to see, or null
-         * @param tookNanos since it was made
+         * @param error the exception that the caller receives, or null
+         * @param tookNanos the time since the call was made
          */
         void finished(CallResult ending, @Nullable Throwable error, long tookNanos);
     }
 
-    /** An attempt under way, seen by its caller's node. */
+    /** Observes one attempt on the calling node. */
     interface AttemptObserver {
 
-        /** Watches nothing. */
+        /** Ignores all events. */
         AttemptObserver NONE = (outcome, tookNanos) -> {};
 
-        /** What the attempt takes along: it is with {@link Attempt#trace()} where it {@linkplain TaskObserver#runStarted begins}. */
+        /**
+         * Returns the trace to send with the attempt. {@link TaskObserver#runStarted} receives the trace as
+         * {@link Attempt#trace()}.
+         */
         default Trace trace() {
             return Trace.NONE;
         }
 
         /**
-         * It became this, told once; {@link Outcome.Cancelled} also when nobody waits for it any more.
+         * Reports the outcome, exactly once. The outcome is {@link Outcome.Cancelled} if the caller has stopped
+         * waiting.
          *
-         * @param tookNanos since it was tried
+         * @param tookNanos the time since the attempt was sent
          */
         void finished(Outcome outcome, long tookNanos);
     }
 
-    /** An attempt under way, seen by the node that executes it. */
+    /** Observes one attempt on the executing node. */
     interface RunObserver {
 
-        /** Watches nothing. */
+        /** Ignores all events. */
         RunObserver NONE = (outcome, tookNanos) -> {};
 
-        /** The method has returned or thrown. Told on the thread that called it, before the end. */
+        /** Reports that the method has returned or thrown. Called on the method's thread, before {@link #finished}. */
         default void returned() {}
 
         /**
-         * It became this, told once.
+         * Reports the outcome, exactly once.
          *
-         * @param tookNanos since it began
+         * @param tookNanos the time since the method was called
          */
         void finished(Outcome outcome, long tookNanos);
     }
 
     /** How a call ended. */
     enum CallResult {
-        /** With a result. */
+        /** The call returned a result. */
         SUCCEEDED,
-        /** With the exception of its last attempt. */
+        /** The call threw the exception of its last attempt. */
         FAILED,
-        /** Nobody executed it. */
+        /** No node executed the call. */
         NOT_EXECUTED,
-        /** Nobody knows what became of its last attempt. */
+        /** The outcome of the last attempt is unknown. */
         UNKNOWN,
-        /** Its caller gave up, or what it passed could not be sent. */
+        /** The caller stopped waiting, or the arguments could not be sent. */
         CANCELLED
     }
 
-    /** Whose attempt it is. */
+    /** Where an attempt comes from. */
     enum AttemptOrigin {
         /** A call of this node. */
         LOCAL,

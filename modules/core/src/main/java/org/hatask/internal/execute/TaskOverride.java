@@ -11,19 +11,8 @@ import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What configuration says about one task; null where it says nothing and the annotation holds.
- *
- * @param role which nodes may execute it
- * @param group whose master executes it, for tasks of a master
- * @param timeout longest time of one attempt
- * @param slowAfter an attempt that takes longer counts as slow
- * @param onNodeLoss whether it starts again when its node is lost
- * @param offRole what a call on a node without the role does
- * @param retry when it is tried again
- * @param balance how one of several nodes is chosen
- * @param delivery what becomes of a call when its caller dies
- * @param misfire what becomes of planned times at which nobody could begin it
- * @param formerNames names that it had in earlier versions of the application
+ * The configuration of one task under {@code ha.tasks}. A null component is not configured, so the annotation applies.
+ * {@link TaskDefinition} describes the components.
  */
 public record TaskOverride(
         @Nullable Role role,
@@ -38,17 +27,12 @@ public record TaskOverride(
         @Nullable Misfire misfire,
         @Nullable List<String> formerNames) {
 
-    /** Says nothing. */
+    /** Overrides nothing. */
     static final TaskOverride NONE = new TaskOverride(null, null, null, null, null, null, null, null, null, null, null);
 
     /**
-     * @param maxAttempts how often the method may be started
-     * @param delay pause before the second attempt
-     * @param multiplier growth of the pause
-     * @param maxDelay longest pause
-     * @param jitter random share of the pause
-     * @param retryFor exceptions worth another attempt
-     * @param noRetryFor exceptions that are not
+     * The configured retry settings. A null component is not configured. {@link RetrySettings} describes the
+     * components.
      */
     public record RetryOverride(
             @Nullable Integer maxAttempts,

@@ -37,7 +37,7 @@ public final class TaskRegistry {
                     "Task '" + task + "' has the former name '" + former + "', which is also "
                             + (other.name().equals(former) ? "the name" : "a former name") + " of task '" + other
                             + "'.",
-                    "Remove it from formerNames (or ha.tasks.\"[" + task
+                    "Remove the name from formerNames (or ha.tasks.\"[" + task
                             + "]\".former-names). Stored tasks of one name can belong to only one method.");
         }
     }
@@ -57,15 +57,15 @@ public final class TaskRegistry {
         return find(name).map(TaskDefinition::names).orElse(List.of(name));
     }
 
-    /** All tasks, ordered by name. */
+    /** Returns all tasks, ordered by name. */
     public Collection<TaskDefinition> all() {
         return tasks.values();
     }
 
     /**
-     * The groups that tasks have.
+     * Returns the partition count of each group that a task uses.
      *
-     * @param partitions how many they are divided into, where that is more than one
+     * @param partitions the partition counts of the groups that have more than one partition
      */
     public Map<String, Integer> groups(Map<String, Integer> partitions) {
         return tasks.values().stream()

@@ -45,7 +45,7 @@ final class TaskThreads {
     TaskThreads(ExecutorSettings settings) {
         this.settings = settings;
         boolean virtual = settings.virtualThreads();
-        // A virtual thread is cheap, so it ends with its attempt.
+        // Virtual threads are cheap to create, so they are not reused.
         this.threads = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,

@@ -86,7 +86,7 @@ final class ThreadState {
         Thread.currentThread().setContextClassLoader(loader);
     }
 
-    /** Removes what an attempt has left on the current thread. */
+    /** Removes the state that an attempt has left on the current thread. */
     void clear() {
         for (Runnable cleaner : cleaners) {
             try {

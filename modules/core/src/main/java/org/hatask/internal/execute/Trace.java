@@ -3,21 +3,21 @@ package org.hatask.internal.execute;
 import java.util.Map;
 
 /**
- * What an attempt takes along for those who observe it, so that its execution belongs to the trace of its call wherever it
- * runs. The engine carries it and looks at nothing in it.
+ * The tracing context of an attempt, which connects the run on any node to the trace of the call. The engine only
+ * transports the context, and does not interpret the content.
  */
 public interface Trace {
 
-    /** Nobody traces. */
+    /** The trace of an attempt that is not traced. */
     Trace NONE = Map::of;
 
     /**
-     * What travels to another node: names and values as headers of HTTP have them, such as {@code traceparent}. Empty when
-     * nobody traces. What is longer than the link allows, or holds other characters than headers do, stays behind.
+     * Returns the HTTP-style headers to send to another node, such as {@code traceparent}. The map is empty without
+     * tracing. The link drops headers that are too long or contain invalid characters.
      */
     Map<String, String> headers();
 
-    /** What came from another node. */
+    /** Returns the trace for headers that were received from another node. */
     static Trace of(Map<String, String> headers) {
         return headers.isEmpty() ? NONE : () -> headers;
     }

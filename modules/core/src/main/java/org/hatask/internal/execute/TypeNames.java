@@ -3,7 +3,7 @@ package org.hatask.internal.execute;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The class of an exception and its superclasses by name, which is how exceptions are compared across nodes. */
+/** Lists the names of an exception's class and superclasses. Exceptions from other nodes are matched by these names. */
 final class TypeNames {
 
     private TypeNames() {}

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands arguments and results over by value also where caller and method are on one node: what the one does to an object, the other does
- * not see, as it would not on another node. Only what nobody can change passes as it is. Thread-safe.
+ * Copies the arguments and results of local calls, so that a local call behaves like a remote call: the caller and the
+ * method never see each other's changes to an object. Immutable values are not copied. Thread-safe.
  */
 public final class ValueCopier {
 
@@ -27,21 +27,22 @@ public final class ValueCopier {
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param warnOfChanges whether to tell, once for each, which arguments a method changes: its caller never sees that. Takes time in every
-     *     call that is executed here
+     * @param warnOnChanges whether to log a warning, once per parameter, if a method modifies an argument. The check
+     *     slows down every local call
      */
-    public ValueCopier(ArgumentCodec codec, boolean warnOfChanges) {
+    public ValueCopier(ArgumentCodec codec, boolean warnOnChanges) {
         this.codec = codec;
-        this.warnOnChanges = warnOfChanges;
+        this.warnOnChanges = warnOnChanges;
     }
 
     /**
-     * What a call hands over, as it is now.
+     * Captures the current state of a call's arguments.
      *
-     * @throws TaskArgumentException when something of it cannot travel
+     * @throws TaskArgumentException if an argument is not serializable
      */
-    public ArgumentSnapshot snapshot(TaskDefinition task, @Nullable Object[] given) {
-        return new ArgumentSnapshot(task, given, areImmutable(given) ? null : codec.writeArguments(task, given));
+    public ArgumentSnapshot snapshot(TaskDefinition task, @Nullable Object[] original) {
+        return new ArgumentSnapshot(
+                task, original, areImmutable(original) ? null : codec.writeArguments(task, original));
     }
 
     private boolean areImmutable(@Nullable Object[] arguments) {
@@ -53,7 +54,7 @@ public final class ValueCopier {
         return true;
     }
 
-    /** The arguments of one call. Each attempt gets them as they were when it was made. */
+    /** The arguments of one call. Every attempt receives them in the state that they had when the call was made. */
     public final class ArgumentSnapshot implements ArgumentSource {
 
         private final TaskDefinition task;
@@ -61,11 +62,11 @@ public final class ValueCopier {
         private volatile byte @Nullable [] serialized;
         private final boolean immutable;
 
-        private ArgumentSnapshot(TaskDefinition task, @Nullable Object[] given, byte @Nullable [] written) {
+        private ArgumentSnapshot(TaskDefinition task, @Nullable Object[] original, byte @Nullable [] serialized) {
             this.task = task;
-            this.original = given;
-            this.serialized = written;
-            this.immutable = written == null;
+            this.original = original;
+            this.serialized = serialized;
+            this.immutable = serialized == null;
         }
 
         /** Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode} may fail. */
@@ -82,7 +83,7 @@ public final class ValueCopier {
             return hash;
         }
 
-        /** For an attempt on another node. */
+        /** Returns the serialized arguments, for an attempt on another node. */
         public byte[] serialized() {
             byte[] json = serialized;
             if (json == null) {
@@ -93,9 +94,9 @@ public final class ValueCopier {
         }
 
         /**
-         * For an attempt on this node.
+         * Returns the arguments for an attempt on this node.
          *
-         * @throws CodecException as it would on another
+         * @throws CodecException if deserialization fails, as on another node
          */
         @Override
         public @Nullable Object[] get() {
@@ -103,7 +104,7 @@ public final class ValueCopier {
         }
     }
 
-    /** The outcome of an attempt on this node, as its caller would get it from another. */
+    /** Returns the outcome of a local attempt in the form in which a remote outcome would arrive. */
     public Outcome copyOutcome(TaskDefinition task, Outcome outcome) {
         if (outcome instanceof Outcome.Failed failed && !task.async()) {
             appendCallerFrames(failed.error());
@@ -121,17 +122,20 @@ public final class ValueCopier {
     /** Replaces the executor's frames in the stack trace with those of the current thread, as for an exception from another node. */
     private static void appendCallerFrames(Throwable error) {
         List<StackTraceElement> thrown = Arrays.asList(error.getStackTrace());
-        List<StackTraceElement> ofTask = thrown.stream()
+        List<StackTraceElement> taskFrames = thrown.stream()
                 .takeWhile(frame -> !frame.getClassName().equals(TaskInvoker.class.getName()))
                 .toList();
-        if (ofTask.size() < thrown.size()) {
-            Stream<StackTraceElement> ofCaller =
+        if (taskFrames.size() < thrown.size()) {
+            Stream<StackTraceElement> callerFrames =
                     Arrays.stream(new Throwable().getStackTrace()).skip(2);
-            error.setStackTrace(Stream.concat(ofTask.stream(), ofCaller).toArray(StackTraceElement[]::new));
+            error.setStackTrace(Stream.concat(taskFrames.stream(), callerFrames).toArray(StackTraceElement[]::new));
         }
     }
 
-    /** The call of a method with these arguments; changes of them are told afterwards, if that is wanted. */
+    /**
+     * Wraps the call of a method to log a warning if the method modifies an argument. Returns {@code call} if the check
+     * is disabled.
+     */
     public Callable<@Nullable Object> detectChanges(
             TaskDefinition task, @Nullable Object[] arguments, Callable<@Nullable Object> call) {
         if (!warnOnChanges || areImmutable(arguments)) {
@@ -153,24 +157,24 @@ public final class ValueCopier {
     }
 
     private List<byte[]> serializeEach(TaskDefinition task, @Nullable Object[] arguments) {
-        List<byte[]> each = new ArrayList<>();
+        List<byte[]> serialized = new ArrayList<>();
         for (int i = 0; i < arguments.length; i++) {
             @Nullable Object[] alone = new @Nullable Object[arguments.length];
             alone[i] = arguments[i];
             try {
-                each.add(codec.writeArguments(task, alone));
+                serialized.add(codec.writeArguments(task, alone));
             } catch (TaskArgumentException e) {
-                each.add(new byte[0]); // What cannot travel was put in by the method.
+                serialized.add(new byte[0]); // The method has added a value that is not serializable.
             }
         }
-        return each;
+        return serialized;
     }
 
     private void logChange(TaskDefinition task, String argument) {
         if (warned.add(task.name() + " " + argument)) {
             log.warn(
-                    "Task {} changes its argument '{}', which is a copy: its caller does not see that, on any node. Let it return what"
-                            + " the caller needs. (ha.dispatch.warn-of-changed-arguments)",
+                    "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see the"
+                            + " change. Return the modified value instead. (ha.dispatch.warn-of-changed-arguments)",
                     task,
                     argument);
         }

@@ -16,6 +16,7 @@ import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.standby.PrimaryScope.ScopePhase;
 import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,14 +34,15 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 
 /**
- * A promotion makes and starts the marked beans, all or none; a demotion stops and destroys them.
+ * Creates and starts the {@code @PrimaryOnly} beans (the marked beans) on promotion, and stops and destroys them on
+ * demotion.
  *
- * <p>A promotion makes them in the order of their dependencies, starts those with a life cycle by phase, and begins what is
- * {@code @Scheduled} last, since nothing of it may run before all stands. A demotion goes the other way: no firing any more,
- * stop, destroy. When anything fails on the way up, everything is taken down again before that is told.
+ * <p>A promotion creates the beans in dependency order, starts the lifecycle beans by phase, and starts
+ * {@code @Scheduled} methods last. A demotion runs these steps in reverse. If a step of a promotion fails, all beans
+ * are stopped and destroyed before the failure is reported.
  *
- * <p>Promotion and demotion come on one thread, the end of the application on another: whoever works holds the lock of
- * {@link PrimaryScope}, and the status changes under it alone. The end of the application interrupts a promotion.
+ * <p>Promotion and demotion run on one thread, and the application's shutdown on another. The lock of
+ * {@link PrimaryScope} guards all of this work and every change of the status. The shutdown interrupts a promotion.
  */
 public final class ColdStandby
         implements MasterDuties, SmartLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
@@ -56,16 +58,14 @@ public final class ColdStandby
     private final MarkedLifecycles lifecycles;
     private final Progress progress = new Progress();
 
-    /** Open once the application has started all beans that are not marked. */
+    /** Released when the application has started all beans that are not marked. */
     private final CountDownLatch refreshed = new CountDownLatch(1);
 
     private volatile StandbyStatus status;
     private volatile boolean running;
     private volatile boolean closed;
 
-    /**
-     * @param stopTimeout how long beans of one phase may take to stop
-     */
+    /** @param stopTimeout how long the beans of one lifecycle phase may take to stop */
     public ColdStandby(
             ConfigurableApplicationContext context,
             PrimaryOnlyBeans marked,
@@ -83,7 +83,7 @@ public final class ColdStandby
         scope.listener(progress);
     }
 
-    /** How far they are, now. From any thread. */
+    /** Returns the current status. May be called from any thread. */
     public StandbyStatus status() {
         return status;
     }
@@ -91,9 +91,10 @@ public final class ColdStandby
     // ---- promotion
 
     /**
-     * @throws HaException when a bean fails or the application ends meanwhile, with the bean's name and the reason; everything is
-     *     stopped again by then
-     * @throws InterruptedException when it was interrupted before it began
+     * Creates and starts the marked beans.
+     *
+     * @throws HaException if a bean fails or the application stops meanwhile; all beans are already stopped again
+     * @throws InterruptedException if the thread is interrupted before the promotion starts
      */
     @Override
     public void onPromoted(long epoch) throws InterruptedException {
@@ -107,7 +108,7 @@ public final class ColdStandby
         } finally {
             scope.busy().leave();
             if (closed) {
-                Thread.interrupted(); // Meant for the promotion, which may have been done just then.
+                Thread.interrupted(); // The shutdown's interrupt may have arrived just after the promotion.
             }
             scope.lock().unlock();
         }
@@ -120,7 +121,7 @@ public final class ColdStandby
         scope.phase(ScopePhase.OPENING);
         try {
             refreshed.await();
-            log.info("Promotion to primary in epoch {}: beans of the primary to start: {}", epoch, status.total());
+            log.info("Promotion to primary in epoch {}: starting {} @PrimaryOnly beans", epoch, status.total());
             createAll();
             lifecycles.onRefresh();
             checkNotInterrupted();
@@ -128,17 +129,17 @@ public final class ColdStandby
                 startSchedules(scope.marked(name));
             }
             checkNotInterrupted();
-        } catch (Throwable e) { // Not even a missing class may leave half of them running.
+        } catch (Throwable e) { // Roll back after an Error too, such as a missing class.
             throw rollBack(e, start);
         }
         scope.phase(ScopePhase.OPEN);
         status = status.withProblem(null);
         setState(StandbyState.ACTIVE);
         log.info(
-                "Beans of the primary started: {} of {}, in {} ms",
+                "Started {} of {} @PrimaryOnly beans in {}",
                 status.started(),
                 status.total(),
-                millisSince(start));
+                Durations.format(elapsedSince(start)));
     }
 
     private void createAll() throws InterruptedException {
@@ -160,7 +161,7 @@ public final class ColdStandby
 
     private void checkNotInterrupted() throws InterruptedException {
         if (closed || Thread.interrupted()) {
-            throw new InterruptedException(closed ? "the application stops" : "the promotion was interrupted");
+            throw new InterruptedException(closed ? "the application is stopping" : "the promotion was interrupted");
         }
     }
 
@@ -178,14 +179,17 @@ public final class ColdStandby
         String bean = progress.failing;
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
         String reason = closed
-                ? "the application stops"
+                ? "the application is stopping"
                 : cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
-        String problem = bean == null ? "Promotion failed: " + reason : "Bean '" + bean + "' cannot start: " + reason;
+        String problem =
+                bean == null ? "Promotion failed: " + reason : "Bean '" + bean + "' failed to start: " + reason;
         status = status.withProblem(problem);
         stopAndDestroyAll();
         setState(StandbyState.FAILED);
         log.warn(
-                "{}. Everything is stopped again after {} ms; this node stays on standby", problem, millisSince(start));
+                "{}. The promotion was rolled back after {}; this node stays on standby",
+                problem,
+                Durations.format(elapsedSince(start)));
         return new HaException(problem, error);
     }
 
@@ -194,10 +198,14 @@ public final class ColdStandby
     @Override
     public void onDemoted(long epoch) {
         if (scope.phase() == ScopePhase.CLOSED) {
-            return; // Nothing was taken up, or it was undone already.
+            return; // The node was never promoted, or the promotion was rolled back.
         }
         if (!lockOrInterrupt()) {
-            log.warn("{} is still being made after {} and an interruption; waiting for it", status.bean(), stopTimeout);
+            log.warn(
+                    "Bean '{}' is still being created after {} and ignores the interrupt; the demotion waits for"
+                            + " the bean",
+                    status.bean(),
+                    Durations.format(stopTimeout));
             scope.lock().lock();
         }
         try {
@@ -207,7 +215,10 @@ public final class ColdStandby
         }
     }
 
-    /** Nobody but a promotion or the maker of a lazy bean can have the lock: what it makes is wanted no more. */
+    /**
+     * Acquires the lock, and interrupts the holder if necessary. The holder is a promotion or a thread that creates a
+     * lazy bean, and its beans are no longer needed.
+     */
     private boolean lockOrInterrupt() {
         try {
             if (scope.lock().tryLock(closed ? 0 : stopTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -226,14 +237,14 @@ public final class ColdStandby
             return;
         }
         long start = nanoTime.getAsLong();
-        List<String> made = scope.newestFirst();
-        log.info("{}: beans of the primary to stop: {}", cause, made.size());
+        List<String> created = scope.newestFirst();
+        log.info("{}: stopping {} @PrimaryOnly beans", cause, created.size());
         stopAndDestroyAll();
         setState(StandbyState.STANDBY);
-        log.info("Beans of the primary stopped: {}, in {} ms", made.size(), millisSince(start));
+        log.info("Stopped {} @PrimaryOnly beans in {}", created.size(), Durations.format(elapsedSince(start)));
     }
 
-    /** Never fails: each bean's failure is logged, and the next one's turn comes. */
+    /** Never throws. The failure of a bean is logged, and the remaining beans are still stopped. */
     private void stopAndDestroyAll() {
         setState(StandbyState.STOPPING);
         scope.phase(ScopePhase.CLOSING);
@@ -250,41 +261,46 @@ public final class ColdStandby
             progress.replaceStep(name);
             scope.destroy(name);
             progress.markDestroyed(name);
-            long millis = millisSince(start);
-            if (millis > SLOW.toMillis()) {
-                log.info("Bean '{}' took {} ms to end", name, millis);
+            Duration took = elapsedSince(start);
+            if (took.compareTo(SLOW) > 0) {
+                log.info("Bean '{}' took {} to be destroyed", name, Durations.format(took));
             }
         }
         progress.reset();
         scope.phase(ScopePhase.CLOSED);
     }
 
-    // ---- with the application
+    // ---- application lifecycle
 
-    /** Before the node joins, which may make it primary. */
+    /** Runs before the node joins the cluster, because joining may promote the node. */
     @Override
     public void start() {
         AbstractBeanFactory beans = (AbstractBeanFactory) context.getBeanFactory();
         scope.schedules().install(beans);
         ApplicationEventMulticaster events = beans.getBean(
                 AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME, ApplicationEventMulticaster.class);
-        // The proxy hears what is published; the bean behind it would hear it twice.
+        // The proxy already receives the events. The target bean would otherwise receive each event twice.
         scope.marked().forEach(bean -> events.removeApplicationListenerBean(bean.targetName()));
         closed = false;
         running = true;
     }
 
-    /** After the node has left the cluster, which lays everything down; so there is something to do only if that failed. */
+    /**
+     * Runs after the node has left the cluster. Leaving demotes the node, so beans remain only if that demotion failed.
+     */
     @Override
     public void stop() {
         closed = true;
         running = false;
         if (!lockOrInterrupt()) {
-            log.error("Bean '{}' is still being made and cannot be stopped with the application", status.bean());
+            log.error(
+                    "Bean '{}' is still being created and cannot be stopped; the shutdown continues without"
+                            + " stopping the @PrimaryOnly beans",
+                    status.bean());
             return;
         }
         try {
-            demote("The application stops");
+            demote("Application shutdown");
         } finally {
             scope.lock().unlock();
         }
@@ -309,7 +325,7 @@ public final class ColdStandby
         return running;
     }
 
-    /** Just below the node's own life cycle, which has the highest phase. */
+    /** Returns the phase just below that of the node's own lifecycle, which has the highest phase. */
     @Override
     public int getPhase() {
         return SmartLifecycle.DEFAULT_PHASE - 1;
@@ -330,7 +346,10 @@ public final class ColdStandby
         }
     }
 
-    /** Last: who hears with Spring that the application is complete, as the scheduling does, has heard it. */
+    /**
+     * Runs last, so that a promotion starts only after other listeners, such as Spring's scheduling, have handled the
+     * refresh.
+     */
     @Override
     public int getOrder() {
         return LOWEST_PRECEDENCE;
@@ -346,17 +365,17 @@ public final class ColdStandby
         status = status.withState(state, clock.instant());
     }
 
-    private long millisSince(long start) {
-        return (nanoTime.getAsLong() - start) / 1_000_000;
+    private Duration elapsedSince(long start) {
+        return Duration.ofMillis((nanoTime.getAsLong() - start) / 1_000_000);
     }
 
-    /** What is being done with which bean; called by whoever holds the lock. */
+    /** Tracks which bean is being created, started or stopped, and updates the status. Guarded by the scope's lock. */
     private final class Progress implements PrimaryScope.CreationListener, MarkedLifecycles.StartStopListener {
 
         private final Set<String> ready = new HashSet<>();
         private final ArrayDeque<BeanStep> steps = new ArrayDeque<>();
 
-        /** The innermost bean in whose step an exception began. */
+        /** The innermost bean with an unfinished step. After an exception, this is the bean that failed. */
         private @Nullable String failing;
 
         private record BeanStep(String bean, long since) {}
@@ -377,13 +396,16 @@ public final class ColdStandby
         void finishStep(MarkedBean bean) {
             BeanStep step = steps.pollLast();
             failing = steps.isEmpty() ? null : steps.getLast().bean();
-            if (step != null && millisSince(step.since()) > SLOW.toMillis()) {
-                log.info("Bean '{}' took {} ms", bean.name(), millisSince(step.since()));
+            if (step != null && elapsedSince(step.since()).compareTo(SLOW) > 0) {
+                log.info(
+                        "Bean '{}' took {} to be created or started",
+                        bean.name(),
+                        Durations.format(elapsedSince(step.since())));
             }
             publish();
         }
 
-        /** On the way down one follows the other, and nothing is noted as failing any more. */
+        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failing}. */
         void replaceStep(String name) {
             steps.clear();
             steps.addLast(new BeanStep(name, nanoTime.getAsLong()));
@@ -423,7 +445,7 @@ public final class ColdStandby
             }
         }
 
-        /** Keeps {@link #failing}: the exception goes up through the beans that wanted this one. */
+        /** Keeps {@link #failing} during a promotion, because the exception also passes through the dependent beans. */
         @Override
         public void creationFailed(MarkedBean bean) {
             steps.pollLast();

@@ -9,12 +9,12 @@ import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /**
- * Keeps {@code @Scheduled} methods of marked beans back until the whole promotion has succeeded, and cancels them first at
- * its end. Spring would schedule a scoped bean the moment it is made, and would not cancel it at its destruction where a proxy
- * stands before it, since it is asked about the bean behind.
+ * Delays the {@code @Scheduled} methods of marked beans until the whole promotion has succeeded, and cancels them first
+ * on demotion. Spring would schedule a scoped bean as soon as the bean is created. Spring would also fail to cancel the
+ * schedules of a proxied bean, because the destruction callback receives the target.
  *
- * <p>Before Spring's processor stands one that hands it something it ignores by its own rule, and behind it one that gives
- * the bean back; so nobody else sees anything of it.
+ * <p>One post-processor before Spring's scheduling processor wraps the bean in an object that Spring ignores. A second
+ * one directly after Spring's processor unwraps the bean, so no other processor sees the wrapper.
  */
 final class DeferredSchedules {
 
@@ -25,10 +25,10 @@ final class DeferredSchedules {
         this.scope = scope;
     }
 
-    /** What Spring's processor ignores. */
+    /** A wrapper that Spring's scheduling processor ignores. */
     private record HiddenBean(Object bean) implements AopInfrastructureBean {}
 
-    /** Once, when all post-processors stand in their order. */
+    /** Inserts the two post-processors. Must be called after all post-processors are registered and sorted. */
     void install(AbstractBeanFactory beans) {
         if (!schedulers.isEmpty()) {
             return;
@@ -48,7 +48,9 @@ final class DeferredSchedules {
         schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, bean.targetName()));
     }
 
-    /** Spring 6 knows the schedules of a bean by its proxy, Spring 7 by what stands behind all of its proxies. */
+    /**
+     * Cancels the bean's schedules. Spring 6 registers them under the proxy, and Spring 7 under the innermost target.
+     */
     void cancel(MarkedBean bean, Object instance) {
         for (Object known = instance; known != null; known = AopProxyUtils.getSingletonTarget(known)) {
             for (ScheduledAnnotationBeanPostProcessor scheduler : schedulers) {

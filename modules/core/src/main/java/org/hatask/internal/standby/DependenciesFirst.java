@@ -10,9 +10,11 @@ import org.springframework.beans.factory.support.InstantiationStrategy;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * Makes the marked beans that a marked bean is given before it gets them. It gets proxies, whose injection makes nothing; so
- * without this the order would be that of the first calls. The bean factory has noted by then whom it depends on: before its
- * constructor or factory method what these take, and before its initialisation what its fields and setters took.
+ * Creates the marked dependencies of a marked bean before that bean uses them. Injection only passes a proxy and
+ * creates nothing, so the beans would otherwise be created in the order of their first calls.
+ *
+ * <p>The bean factory has registered the dependencies of a constructor or factory method before instantiation, and
+ * those of fields and setters before initialization. This class hooks into both points.
  */
 final class DependenciesFirst implements InstantiationStrategy, BeanPostProcessor {
 

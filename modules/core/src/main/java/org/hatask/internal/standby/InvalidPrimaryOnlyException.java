@@ -2,14 +2,14 @@ package org.hatask.internal.standby;
 
 import org.hatask.HaException;
 
-/** A bean marked with {@link org.hatask.PrimaryOnly} cannot be one that lives only on the primary. Ends the start. */
+/** Thrown at startup if a bean does not support {@link org.hatask.PrimaryOnly}. */
 public class InvalidPrimaryOnlyException extends HaException {
 
     /**
-     * @param problem what is wrong, with the bean's name
-     * @param cure what to change
+     * @param problem a description of the problem that names the bean
+     * @param remedy the remedy
      */
-    public InvalidPrimaryOnlyException(String problem, String cure) {
-        super(problem, cure, null);
+    public InvalidPrimaryOnlyException(String problem, String remedy) {
+        super(problem, remedy, null);
     }
 }

@@ -3,15 +3,15 @@ package org.hatask.internal.standby;
 import org.springframework.aop.scope.ScopedProxyUtils;
 
 /**
- * A bean that lives only on the primary.
+ * A bean that is annotated with {@link org.hatask.PrimaryOnly} and so exists only on the primary.
  *
- * @param name its name, under which its proxy stands
- * @param type what it is declared as: its class, or what its {@code @Bean} method returns
- * @param lazy whether it is made at its first use only
+ * @param name the bean name, under which the proxy is registered
+ * @param type the declared type: the bean's class, or the return type of its {@code @Bean} method
+ * @param lazy whether the bean is created at its first use instead of during the promotion
  */
 record MarkedBean(String name, Class<?> type, boolean lazy) {
 
-    /** The name of the bean behind the proxy. */
+    /** Returns the name of the target bean behind the proxy. */
     String targetName() {
         return ScopedProxyUtils.getTargetBeanName(name);
     }

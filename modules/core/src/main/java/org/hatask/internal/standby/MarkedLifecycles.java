@@ -11,16 +11,16 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 
 /**
- * Starts and stops the marked beans that have a life cycle, by the rules by which Spring does it for all others: phases,
- * dependencies, {@code isAutoStartup}, and stopping with a callback and a bound. The context's own processor leaves them
- * alone, since what it sees under their names are factories of proxies.
+ * Starts and stops the marked beans that implement {@link Lifecycle}, by Spring's usual rules: phases, dependencies,
+ * {@code isAutoStartup}, and stop callbacks with a timeout. The context's own lifecycle processor ignores these beans,
+ * because only proxy factories are registered under their names. Guarded by the lock of {@link PrimaryScope}.
  */
 final class MarkedLifecycles extends DefaultLifecycleProcessor {
 
     private final PrimaryScope scope;
     private final StartStopListener listener;
 
-    /** Hears what is being started and stopped. */
+    /** Is notified when a bean is started or stopped. */
     interface StartStopListener {
 
         void starting(MarkedBean bean);
@@ -31,14 +31,17 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
     }
 
     MarkedLifecycles(
-            ConfigurableListableBeanFactory beans, PrimaryScope scope, Duration stopTimeout, StartStopListener watch) {
+            ConfigurableListableBeanFactory beans,
+            PrimaryScope scope,
+            Duration stopTimeout,
+            StartStopListener listener) {
         this.scope = scope;
-        this.listener = watch;
+        this.listener = listener;
         setBeanFactory(beans);
         setTimeoutPerShutdownPhase(stopTimeout.toMillis());
     }
 
-    /** Whether a promotion starts the bean. */
+    /** Returns whether a promotion starts the bean. */
     static boolean isAutoStartup(@Nullable Object instance) {
         return instance instanceof SmartLifecycle smart && smart.isAutoStartup();
     }
@@ -46,7 +49,7 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
     @Override
     protected Map<String, Lifecycle> getLifecycleBeans() {
         Map<String, Lifecycle> beans = new LinkedHashMap<>();
-        // In the order in which they were made.
+        // Return the beans in creation order.
         var newestFirst = scope.newestFirst();
         for (int i = newestFirst.size() - 1; i >= 0; i--) {
             MarkedBean bean = scope.marked(newestFirst.get(i));

@@ -23,20 +23,21 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The innermost advice of a marked bean's proxy: passes calls on to the bean where it lives, and answers for it where it does
- * not. Looks for the bean when the call has come this far, since a call may wait before it, for the next primary for example.
+ * The innermost advice of a marked bean's proxy. Forwards a call to the bean if the bean exists on this node, and
+ * otherwise throws or returns a default. The bean is looked up only here, because outer advice may delay the call, for
+ * example until there is a new primary. Thread-safe.
  */
 final class PrimaryGate implements MethodInterceptor {
 
-    /** Who answers a call where the bean is not. */
+    /** Determines how a call is handled while the bean does not exist. */
     private enum MethodKind {
-        /** Nobody: that is an error. */
+        /** An ordinary method. The call throws a {@link StandbyException}. */
         BUSINESS,
-        /** Hears nothing. */
+        /** An event listener. The event is ignored. */
         LISTENER,
-        /** Does not run. */
+        /** A lifecycle method. The proxy behaves like a stopped bean. */
         LIFECYCLE,
-        /** What containers and logs ask of any bean. */
+        /** A method that the container or a logger calls on any bean, such as {@code toString}. Returns a default. */
         METADATA
     }
 
@@ -69,7 +70,7 @@ final class PrimaryGate implements MethodInterceptor {
         };
     }
 
-    /** Nothing but a call of its own makes a bean, and an event only a lazy one on the primary. */
+    /** A business call may create the bean. An event creates only a lazy bean, after the promotion has finished. */
     private boolean createsBean(MethodKind kind) {
         return kind == MethodKind.BUSINESS
                 || kind == MethodKind.LISTENER && scope.phase() == PrimaryScope.ScopePhase.OPEN;
@@ -99,7 +100,7 @@ final class PrimaryGate implements MethodInterceptor {
                 && ClassUtils.hasMethod(type, method.getName(), method.getParameterTypes());
     }
 
-    /** Its parameter may be of any type of event. */
+    /** Matches by name, because the parameter may be any subtype of {@link ApplicationEvent}. */
     private boolean isOnApplicationEvent(Method method) {
         return ApplicationListener.class.isAssignableFrom(bean.type())
                 && method.getName().equals("onApplicationEvent")
@@ -107,7 +108,7 @@ final class PrimaryGate implements MethodInterceptor {
                 && ApplicationEvent.class.isAssignableFrom(method.getParameterTypes()[0]);
     }
 
-    /** As one that does not run and shall not be started: it is started with its node's promotion. */
+    /** Behaves like a stopped bean without automatic startup, because only a promotion starts the bean. */
     private @Nullable Object lifecycleDefault(Method method, @Nullable Object[] arguments) {
         if (arguments.length == 1 && arguments[0] instanceof Runnable stopped) {
             stopped.run();
@@ -123,7 +124,7 @@ final class PrimaryGate implements MethodInterceptor {
         }
         return method.getReturnType() == int.class
                 ? Ordered.LOWEST_PRECEDENCE
-                : "bean '" + bean.name() + "' of the primary, not on this node now";
+                : "@PrimaryOnly bean '" + bean.name() + "' (not active on this node)";
     }
 
     private Object scopedObject(Method method) {
@@ -141,11 +142,11 @@ final class PrimaryGate implements MethodInterceptor {
         String why =
                 switch (scope.phase()) {
                     case CLOSED -> "this node is on standby";
-                    case OPENING -> "this node is just being promoted and has not made it yet";
-                    case OPEN, CLOSING -> "this node just ceases to be primary";
+                    case OPENING -> "this node is still being promoted and has not created the bean yet";
+                    case OPEN, CLOSING -> "this node is being demoted";
                 };
-        return "Bean '" + bean.name() + "' is marked with @PrimaryOnly and " + why
-                + ". /actuator/ha tells who is primary and what is started here; call the bean through a method with @HaTask,"
-                + " which goes to the primary, or ask an operator to promote this node.";
+        return "Bean '" + bean.name() + "' is not available: it is marked with @PrimaryOnly and " + why
+                + ". Call the bean through a @HaTask method, which runs on the primary, or promote this node."
+                + " /actuator/ha shows the current primary.";
     }
 }

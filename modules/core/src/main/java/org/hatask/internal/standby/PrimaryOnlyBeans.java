@@ -20,11 +20,12 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.annotation.OrderUtils;
 
 /**
- * Takes the beans marked with {@link PrimaryOnly} out of the start of the application: each gets a scope of ours, and a proxy
- * in its place that is injected everywhere. Only for nodes on cold standby: whoever registers it decides.
+ * Removes the beans marked with {@link PrimaryOnly} from the application's startup. Each bean moves to the
+ * {@link PrimaryScope}, and a proxy is injected instead. This post-processor is registered only on nodes with cold
+ * standby.
  *
- * <p>The mark counts on the class of the bean, on what it extends or implements, and on its {@code @Bean} method; where a
- * {@code @Bean} method declares an interface, the class behind it is not known before it is called.
+ * <p>The annotation is found on the bean's class, on its supertypes, and on its {@code @Bean} method. If a
+ * {@code @Bean} method returns an interface, an annotation on the implementing class is not found.
  */
 public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcessor {
 
@@ -34,12 +35,15 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
 
     PrimaryScope scope() {
         if (scope == null) {
-            throw new IllegalStateException("The bean definitions have not been looked at yet");
+            throw new IllegalStateException("The bean definitions have not been processed yet");
         }
         return scope;
     }
 
-    /** Before Spring Boot's lazy initialization makes everything lazy: a promotion is there to start the beans. */
+    /**
+     * Records which beans are declared lazy, before Spring Boot's lazy initialization makes all beans lazy. A promotion
+     * must still start the other beans.
+     */
     @Override
     public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
         for (String name : registry.getBeanDefinitionNames()) {
@@ -47,14 +51,12 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
         }
     }
 
-    /**
-     * @throws InvalidPrimaryOnlyException when a marked bean cannot live only on the primary
-     */
+    /** @throws InvalidPrimaryOnlyException if a marked bean does not support {@link PrimaryOnly} */
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
         DefaultListableBeanFactory beans = (DefaultListableBeanFactory) factory;
         Map<String, MarkedBean> marked = new LinkedHashMap<>();
-        PrimaryOnlyValidator refusals = new PrimaryOnlyValidator(beans);
+        PrimaryOnlyValidator validator = new PrimaryOnlyValidator(beans);
         for (String name : beans.getBeanDefinitionNames()) {
             BeanDefinition definition = beans.getBeanDefinition(name);
             boolean proxy = definition instanceof RootBeanDefinition root && root.getDecoratedDefinition() != null;
@@ -62,7 +64,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
                     && !proxy
                     && beans.findAnnotationOnBean(name, PrimaryOnly.class, false) != null) {
                 Class<?> type = beans.getType(name, false);
-                refusals.check(original(name), type, beans.getMergedBeanDefinition(name));
+                validator.check(original(name), type, beans.getMergedBeanDefinition(name));
                 if (type != null) {
                     marked.put(
                             name, new MarkedBean(name, type, declaredLazy.getOrDefault(name, definition.isLazyInit())));
@@ -84,9 +86,9 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
         Integer order = order(beans, bean);
         BeanDefinition target = beans.getBeanDefinition(bean.name());
         target.setScope(PrimaryScope.NAME);
-        // Read by whoever looks for annotated methods on the class behind a proxy.
+        // Spring reads this attribute to find annotated methods on the class behind a proxy.
         target.setAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE, bean.type());
-        // Removed first, since redefining a bean may be forbidden.
+        // Remove the definition first, because overriding a definition may be disabled.
         beans.removeBeanDefinition(bean.name());
         BeanDefinitionHolder holder = ScopedProxyUtils.createScopedProxy(
                 new BeanDefinitionHolder(target, bean.name()), beans, PrimaryProxyFactoryBean.canExtend(bean.type()));
@@ -104,7 +106,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
         beans.registerBeanDefinition(bean.name(), proxy);
     }
 
-    /** {@code @Order} on the {@code @Bean} method, which does not belong to the proxy's definition. */
+    /** Returns the {@code @Order} of the {@code @Bean} method, which the proxy's definition does not inherit. */
     private static @Nullable Integer order(DefaultListableBeanFactory beans, MarkedBean bean) {
         RootBeanDefinition definition = (RootBeanDefinition) beans.getMergedBeanDefinition(bean.name());
         if (definition.getAttribute(AbstractBeanDefinition.ORDER_ATTRIBUTE) instanceof Integer order) {

@@ -24,13 +24,17 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** What cannot live only on the primary, with the reason and the cure. Names of libraries that may be missing are strings. */
+/**
+ * Rejects beans that do not support {@code @PrimaryOnly}, with a reason and a remedy. Types of optional libraries are
+ * referenced by name.
+ */
 final class PrimaryOnlyValidator {
 
-    private static final String UNMARK = "Remove @PrimaryOnly from it and mark the beans that do the business.";
+    private static final String UNMARK =
+            "Remove @PrimaryOnly from this bean, and mark the beans that contain the business logic instead.";
 
     private static final String PART_OF_THE_CONTAINER =
-            "is part of the container itself, which needs it on every node before any promotion";
+            "is Spring infrastructure, which every node needs before a promotion";
 
     private static final Map<String, String> TYPES = new LinkedHashMap<>();
 
@@ -38,9 +42,9 @@ final class PrimaryOnlyValidator {
         TYPES.put(BeanPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
         TYPES.put(BeanFactoryPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
         TYPES.put(Advisor.class.getName(), PART_OF_THE_CONTAINER);
-        String asksBeforehand = "is asked by the container beforehand which events it wants";
-        TYPES.put(GenericApplicationListener.class.getName(), asksBeforehand);
-        TYPES.put(SmartApplicationListener.class.getName(), asksBeforehand);
+        String queriedEarly = "is a listener that Spring queries for its event types before a promotion";
+        TYPES.put(GenericApplicationListener.class.getName(), queriedEarly);
+        TYPES.put(SmartApplicationListener.class.getName(), queriedEarly);
         String web = "is started by the web server, which runs on every node";
         TYPES.put("jakarta.servlet.Filter", web);
         TYPES.put("jakarta.servlet.Servlet", web);
@@ -53,7 +57,7 @@ final class PrimaryOnlyValidator {
             "org.aspectj.lang.annotation.Aspect",
             PART_OF_THE_CONTAINER,
             "org.springframework.boot.context.properties.ConfigurationProperties",
-            "holds configuration, which every node has");
+            "holds configuration properties, which every node needs");
 
     private static final Set<String> LISTENERS = Set.of(
             "org.springframework.jms.annotation.JmsListener",
@@ -68,12 +72,18 @@ final class PrimaryOnlyValidator {
     }
 
     /**
-     * @param type what the bean is declared as, or null where nobody can tell
-     * @throws InvalidPrimaryOnlyException when it cannot be marked
+     * Validates a marked bean.
+     *
+     * @param type the declared type of the bean, or null if the type cannot be determined
+     * @throws InvalidPrimaryOnlyException if the bean does not support {@code @PrimaryOnly}
      */
     void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
         if (type == null) {
-            throw invalid(name, type, "is of a type that is not known before it is made", "Declare its type.");
+            throw invalid(
+                    name,
+                    type,
+                    "has a type that cannot be determined before the bean is created",
+                    "Declare the type of the bean.");
         }
         checkScope(name, type, definition);
         Class<?> raw = beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + name, false);
@@ -81,8 +91,9 @@ final class PrimaryOnlyValidator {
             throw invalid(
                     name,
                     type,
-                    "comes from a FactoryBean, which makes it when it likes",
-                    "Mark the beans that use it, or declare it by a @Bean method that returns the object itself.");
+                    "comes from a FactoryBean, which controls when the bean is created",
+                    "Mark the beans that use this bean, or declare it with a @Bean method that returns the"
+                            + " object itself.");
         }
         TYPES.forEach((refused, why) -> {
             if (isOfType(type, refused)) {
@@ -101,8 +112,8 @@ final class PrimaryOnlyValidator {
             throw invalid(
                     name,
                     type,
-                    "is of a " + (Modifier.isFinal(type.getModifiers()) ? "final" : "private")
-                            + " class without an interface, so that no proxy can stand in its place",
+                    "has a " + (Modifier.isFinal(type.getModifiers()) ? "final" : "private")
+                            + " class without an interface, so no proxy can be created",
                     "Make the class neither final (a record is final, too) nor private, or let it implement an interface.");
         }
     }
@@ -113,7 +124,7 @@ final class PrimaryOnlyValidator {
             throw invalid(
                     name,
                     type,
-                    "has the scope '" + scope + "' and so a life of its own",
+                    "has the scope '" + scope + "', which has its own lifecycle",
                     "Remove the scope, or remove @PrimaryOnly and mark the beans that use it.");
         }
     }
@@ -121,7 +132,7 @@ final class PrimaryOnlyValidator {
     private void checkDeclaresNoBeans(String name, Class<?> type) {
         for (String other : beans.getBeanDefinitionNames()) {
             if (name.equals(beans.getBeanDefinition(other).getFactoryBeanName())) {
-                throw invalid(name, type, "declares other beans, such as '" + other + "', which need it", UNMARK);
+                throw invalid(name, type, "declares other beans, such as '" + other + "', which depend on it", UNMARK);
             }
         }
     }
@@ -137,11 +148,12 @@ final class PrimaryOnlyValidator {
             throw invalid(
                     name,
                     type,
-                    "receives messages by " + found
-                            + ": the containers behind these belong to their library, which would go on delivering after a"
-                            + " demotion",
-                    "Put the listener method into a bean that is not marked, with an id and without automatic startup, and let a marked"
-                            + " SmartLifecycle start and stop its container; docs/cold-standby.md has an example.");
+                    "has the message listeners " + found
+                            + ". The messaging library manages their containers, and would keep delivering messages after"
+                            + " a demotion",
+                    "Move the listener method to a bean without @PrimaryOnly, give the listener an id, and"
+                            + " disable its automatic startup. Then start and stop its container from a SmartLifecycle"
+                            + " with @PrimaryOnly. See docs/cold-standby.md for an example.");
         }
     }
 
@@ -159,10 +171,11 @@ final class PrimaryOnlyValidator {
         return ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
-    private static InvalidPrimaryOnlyException invalid(String name, @Nullable Class<?> type, String why, String cure) {
+    private static InvalidPrimaryOnlyException invalid(
+            String name, @Nullable Class<?> type, String why, String remedy) {
         return new InvalidPrimaryOnlyException(
                 "Bean '" + name + "'" + (type == null ? "" : " of " + type.getName())
                         + " is marked with @PrimaryOnly but " + why + ".",
-                cure);
+                remedy);
     }
 }

@@ -14,9 +14,9 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * What stands under the name of a marked bean and is injected everywhere. Spring's own class in kind, by which others tell
- * scoped proxies; but the bean behind it is looked for by the innermost advice and not before the first: where there is none,
- * a task must still reach its dispatcher.
+ * Creates the proxy that is registered under the name of a marked bean. Extends {@link ScopedProxyFactoryBean}, because
+ * other code recognizes scoped proxies by that type. Unlike Spring's proxy, this proxy looks up the bean only in the
+ * innermost advice. A task call must reach the dispatcher even if the bean does not exist on this node.
  */
 @SuppressWarnings("serial")
 final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements BeanClassLoaderAware {
@@ -31,7 +31,7 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
         this.type = type;
     }
 
-    /** Whether there can be a subclass; if not, the proxy has the interfaces only. */
+    /** Returns whether the proxy can be a subclass. Otherwise the proxy implements only the interfaces. */
     static boolean canExtend(Class<?> type) {
         return !type.isInterface()
                 && !Modifier.isFinal(type.getModifiers())
@@ -43,13 +43,13 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
         this.classLoader = newClassLoader;
     }
 
-    /** Instead of what Spring's does. */
+    /** Builds the proxy. Replaces the superclass's implementation completely. */
     @Override
     public void setBeanFactory(BeanFactory beans) {
         PrimaryScope scope = (PrimaryScope) ((ConfigurableBeanFactory) beans).getRegisteredScope(PrimaryScope.NAME);
         MarkedBean bean = scope == null ? null : scope.findByTargetName(ScopedProxyUtils.getTargetBeanName(name));
         if (scope == null || bean == null) {
-            throw new IllegalStateException("Bean '" + name + "' is not marked in this bean factory");
+            throw new IllegalStateException("Bean '" + name + "' is not marked with @PrimaryOnly in this bean factory");
         }
         ProxyFactory factory = new ProxyFactory();
         factory.setTargetSource(new NoTarget(bean));
@@ -59,7 +59,7 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
             factory.setInterfaces(ClassUtils.getAllInterfacesForClass(type, classLoader));
         }
         factory.addInterface(ScopedObject.class);
-        // Advice of the application belongs to the bean behind.
+        // Prevents auto-proxying: the application's advice is applied to the target bean.
         factory.addInterface(AopInfrastructureBean.class);
         factory.addAdvice(new PrimaryGate(scope, bean));
         proxy = factory.getProxy(classLoader);
@@ -75,7 +75,7 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
         return proxy != null ? proxy.getClass() : type;
     }
 
-    /** Says of which class the bean is, and never gets it. */
+    /** Provides the target class, but never a target. */
     private record NoTarget(MarkedBean bean) implements TargetSource {
 
         @Override

@@ -23,10 +23,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.Scope;
 
 /**
- * Holds the instances of the marked beans while there are any, in the order in which they were completed: dependencies first.
+ * The Spring scope that holds the instances of the marked beans, in creation order (dependencies first).
  *
- * <p>Whoever makes or destroys beans holds {@link #lock}: the thread that promotes or demotes, and for a lazy bean the one that
- * calls it first. Calls of beans that exist need no lock.
+ * <p>A thread must hold {@link #lock} to create or destroy beans. That is the thread that promotes or demotes, or the
+ * first caller of a lazy bean. Calls of existing beans need no lock.
  */
 final class PrimaryScope implements Scope {
 
@@ -34,22 +34,22 @@ final class PrimaryScope implements Scope {
 
     private static final Logger log = LoggerFactory.getLogger(PrimaryScope.class);
 
-    /** Whether beans may be made. */
+    /** Determines whether beans may be created. */
     enum ScopePhase {
         CLOSED,
-        /** By the thread that opens, and by no other. */
+        /** Only the promoting thread may create beans. */
         OPENING,
-        /** By whoever needs one. */
+        /** Any thread may create a bean. */
         OPEN,
         CLOSING
     }
 
-    /** Hears what is being made, on the thread that makes it. */
+    /** Is notified of the creation of beans, on the creating thread. */
     interface CreationListener {
 
         void creating(MarkedBean bean);
 
-        /** @param instance the bean, behind the application's own advice where it has some */
+        /** @param instance the bean, including the proxy for the application's own advice if there is one */
         void created(MarkedBean bean, Object instance);
 
         void creationFailed(MarkedBean bean);
@@ -60,14 +60,13 @@ final class PrimaryScope implements Scope {
     private final DeferredSchedules schedules = new DeferredSchedules(this);
     private final Map<String, Object> instances = new ConcurrentHashMap<>();
 
-    // Guarded by work.
+    // The lock guards the four collections below.
     private final ReentrantLock lock = new ReentrantLock();
     private final Deque<String> newestFirst = new ArrayDeque<>();
     private final Map<String, Runnable> destructions = new LinkedHashMap<>();
     private final Map<String, Set<MarkedBean>> injectedDependencies = new HashMap<>();
     private final Set<String> creating = new LinkedHashSet<>();
 
-    /** Guarded by its own monitor: who may be interrupted. */
     private final BusyThreads busy = new BusyThreads();
 
     private volatile @Nullable CreationListener listener;
@@ -79,8 +78,8 @@ final class PrimaryScope implements Scope {
         this.marked = marked;
     }
 
-    void listener(CreationListener newWatch) {
-        this.listener = newWatch;
+    void listener(CreationListener newListener) {
+        this.listener = newListener;
     }
 
     DeferredSchedules schedules() {
@@ -103,7 +102,7 @@ final class PrimaryScope implements Scope {
         return busy;
     }
 
-    /** The marked bean behind this name of a target, or null where it is another scope's. */
+    /** Returns the marked bean with this target name, or null if the name belongs to another bean. */
     @Nullable
     MarkedBean findByTargetName(@Nullable String targetName) {
         return ScopedProxyUtils.isScopedTarget(targetName)
@@ -111,13 +110,13 @@ final class PrimaryScope implements Scope {
                 : null;
     }
 
-    /** The instance where there is one, and never makes it. */
+    /** Returns the instance or null, without creating the bean. */
     @Nullable
     Object existing(MarkedBean bean) {
         return instances.get(bean.name());
     }
 
-    /** The instance; made first where that is allowed now. Null on standby. */
+    /** Returns the instance, and creates the bean first if the phase allows. Returns null on standby. */
     @Nullable
     Object getOrCreate(MarkedBean bean) {
         Object instance = instances.get(bean.name());
@@ -132,14 +131,14 @@ final class PrimaryScope implements Scope {
         return phase == ScopePhase.OPEN || phase == ScopePhase.OPENING && lock.isHeldByCurrentThread();
     }
 
-    /** The names of all that exist, the newest first. */
+    /** Returns the names of the existing beans, newest first. */
     List<String> newestFirst() {
         return List.copyOf(newestFirst);
     }
 
     /**
-     * On standby answers with the proxy instead of the bean behind it: who looks all beans of a type up, as
-     * {@code getBeansOfType} does, gets what says clearly that it is on standby, and not an exception for all of them.
+     * Returns the instance, or the proxy on standby. An exception would fail a whole lookup such as
+     * {@code getBeansOfType}, whereas the proxy fails only when called, with a clear message.
      */
     @Override
     public Object get(String targetName, ObjectFactory<?> factory) {
@@ -167,37 +166,37 @@ final class PrimaryScope implements Scope {
     }
 
     private Object create(MarkedBean bean, ObjectFactory<?> factory) {
-        CreationListener hears = Objects.requireNonNull(listener, "nobody promotes");
+        CreationListener current = Objects.requireNonNull(listener, "No creation listener is set");
         creating.add(bean.name());
-        hears.creating(bean);
+        current.creating(bean);
         boolean done = false;
         try {
             createDependencies(bean);
             Object instance = factory.getObject();
             if (instance.equals(null)) {
-                throw new IllegalStateException("its @Bean method returned null");
+                throw new IllegalStateException("The @Bean method returned null");
             }
             instances.put(bean.name(), instance);
             newestFirst.addFirst(bean.name());
             done = true;
-            hears.created(bean, instance);
+            current.created(bean, instance);
             return instance;
         } finally {
             creating.remove(bean.name());
             if (!done) {
                 destructions.remove(bean.name());
-                hears.creationFailed(bean);
+                current.creationFailed(bean);
             }
         }
     }
 
     /**
-     * Makes the marked beans that this one depends on, as far as the bean factory knows them by now. A circle ends at the bean
-     * that is being made: its proxy is enough.
+     * Creates the marked dependencies that the bean factory has registered for this bean so far. A circular dependency
+     * stops at the bean that is being created, whose proxy is sufficient.
      */
     void createDependencies(MarkedBean bean) {
         for (MarkedBean dependency : injectedDependencies.getOrDefault(bean.name(), dependencies(bean))) {
-            // For the order in which life cycles start and stop, too.
+            // The registration also determines the order in which lifecycle beans start and stop.
             beans.registerDependentBean(dependency.name(), bean.name());
             if (!creating.contains(dependency.name())) {
                 getOrCreate(dependency);
@@ -206,8 +205,8 @@ final class PrimaryScope implements Scope {
     }
 
     /**
-     * All that is injected was injected: what the factory notes of this bean later comes from what it looks up while it works,
-     * such as through {@code @Lazy}, and must not order the next promotion.
+     * Records the dependencies after injection. Dependencies that the factory registers later come from lookups at run
+     * time, such as {@code @Lazy}, and must not affect the order of the next promotion.
      */
     void recordDependencies(MarkedBean bean) {
         injectedDependencies.putIfAbsent(bean.name(), dependencies(bean));
@@ -227,12 +226,12 @@ final class PrimaryScope implements Scope {
         return found;
     }
 
-    /** Whether this bean is being made now, by the thread that asks. */
+    /** Returns whether the current thread is creating this bean. */
     boolean isCreating(MarkedBean bean) {
         return lock.isHeldByCurrentThread() && creating.contains(bean.name());
     }
 
-    /** Destroys the bean; goes on when its callbacks fail. */
+    /** Destroys the bean. A failure of its destruction callbacks is only logged. */
     void destroy(String name) {
         Runnable callback = destructions.remove(name);
         try {
@@ -240,7 +239,7 @@ final class PrimaryScope implements Scope {
                 callback.run();
             }
         } catch (RuntimeException | Error e) {
-            log.warn("Destroying bean '{}' failed; going on", name, e);
+            log.warn("Failed to destroy bean '{}'; continuing with the remaining beans", name, e);
         } finally {
             instances.remove(name);
             newestFirst.remove(name);
@@ -249,8 +248,8 @@ final class PrimaryScope implements Scope {
 
     @Override
     public @Nullable Object remove(String targetName) {
-        throw new UnsupportedOperationException(
-                "'" + targetName + "' lives as long as this node is primary; it cannot be removed alone");
+        throw new UnsupportedOperationException("'" + targetName
+                + "' cannot be removed from its scope: a @PrimaryOnly bean exists until this node is demoted");
     }
 
     @Override
@@ -268,23 +267,23 @@ final class PrimaryScope implements Scope {
         return null;
     }
 
-    /** All marked beans, in the order of their definitions. */
+    /** Returns all marked beans, in the order of their definitions. */
     Collection<MarkedBean> marked() {
         return marked.values();
     }
 
-    /**
-     * @throws IllegalArgumentException when there is none of this name
-     */
+    /** @throws IllegalArgumentException if no marked bean has this name */
     MarkedBean marked(String name) {
         MarkedBean bean = marked.get(name);
         if (bean == null) {
-            throw new IllegalArgumentException("No bean '" + name + "' is marked");
+            throw new IllegalArgumentException("No bean '" + name + "' is marked with @PrimaryOnly");
         }
         return bean;
     }
 
-    /** The thread that makes or destroys, so that the end of the application can interrupt it while it makes. */
+    /**
+     * Tracks the threads that are creating beans, so that a demotion or the shutdown can interrupt them. Thread-safe.
+     */
     static final class BusyThreads {
 
         private final List<Thread> threads = new ArrayList<>();
@@ -297,7 +296,7 @@ final class PrimaryScope implements Scope {
             threads.remove(Thread.currentThread());
         }
 
-        /** What follows must not be interrupted: forgets that it was. */
+        /** Excludes the current thread from further interrupts, and clears its interrupt flag. */
         synchronized void disableInterrupts() {
             threads.removeIf(thread -> thread == Thread.currentThread());
             Thread.interrupted();

@@ -4,14 +4,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the beans of the primary are started on this node; for operators. Immutable.
+ * The state of the {@code @PrimaryOnly} beans on this node, for operators.
  *
- * @param state what they are or become
- * @param since when that state began, by this node's clock
- * @param started marked beans that are made and, where they have a life cycle, started
- * @param total marked beans that a promotion starts; lazy ones do not count
- * @param bean the bean that is being made, started or stopped, or null
- * @param problem why the last promotion failed, or null when none did since the last successful one
+ * @param state the current state
+ * @param since when this state was entered, by this node's clock
+ * @param started the number of beans that are created and, if they have a lifecycle, started
+ * @param total the number of beans that a promotion starts, which excludes lazy beans
+ * @param bean the bean that is being created, started or stopped, or null
+ * @param problem why the last promotion failed, or null if no promotion has failed since the last successful one
  */
 public record StandbyStatus(
         StandbyState state,
@@ -21,17 +21,17 @@ public record StandbyStatus(
         @Nullable String bean,
         @Nullable String problem) {
 
-    /** What the beans of the primary are on this node. */
+    /** The state of the {@code @PrimaryOnly} beans as a whole. */
     public enum StandbyState {
-        /** Not there. */
+        /** The beans do not exist. */
         STANDBY,
-        /** Being made and started: a promotion is under way. */
+        /** A promotion is creating and starting the beans. */
         STARTING,
-        /** There: this node is primary. */
+        /** The beans are running, and this node is the primary. */
         ACTIVE,
-        /** Being stopped and destroyed. */
+        /** The beans are being stopped and destroyed. */
         STOPPING,
-        /** Not there: the last promotion failed, and everything was stopped again. */
+        /** The beans do not exist, because the last promotion failed and was rolled back. */
         FAILED
     }
 

@@ -1,4 +1,7 @@
-/** Cold standby: the beans that live only on the primary, made at promotion and ended at demotion. */
+/**
+ * Implements cold standby: beans with {@code @PrimaryOnly}, called marked beans here, are created when the node is
+ * promoted and destroyed when the node is demoted.
+ */
 @NullMarked
 package org.hatask.internal.standby;
 

@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread-locals for which the application has registered an accessor with Micrometer's context propagation. Only values of the
- * JDK's simple types travel: no class is chosen by whoever sends them. Thread-safe.
+ * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
+ * propagation. Only values of simple JDK types are supported, so a sender cannot choose the class to deserialize.
+ * Thread-safe.
  */
 public final class PropagatedContext implements CallerContext {
 
@@ -40,12 +41,12 @@ public final class PropagatedContext implements CallerContext {
             .addModule(new JavaTimeModule())
             .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-            // A scale is part of a number.
+            // Preserve the scale of a BigDecimal.
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
             .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
             .build();
 
-    /** What travels, by the name that goes with the value. */
+    /** The supported types. The name of the constant is serialized with the value. */
     private enum ValueKind {
         TEXT(String.class),
         FLAG(Boolean.class),
@@ -57,7 +58,7 @@ public final class PropagatedContext implements CallerContext {
         ZONE(ZoneId.class),
         INSTANT(Instant.class),
         DATE(LocalDate.class),
-        /** Such as the MDC: of texts only. */
+        /** A map from strings to strings, such as the MDC. */
         TEXTS(Map.class);
 
         private final Class<?> type;
@@ -68,7 +69,7 @@ public final class PropagatedContext implements CallerContext {
 
         static @Nullable ValueKind of(Object value) {
             if (value instanceof BigDecimal number && Math.abs((long) number.scale()) > MAX_LENGTH) {
-                // Any arithmetic would write out that many digits.
+                // Arithmetic on such a number would expand all of its digits.
                 return null;
             }
             for (ValueKind kind : values()) {
@@ -97,7 +98,7 @@ public final class PropagatedContext implements CallerContext {
     public String capture(String taskName) {
         ObjectNode values = null;
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            // Traces travel by themselves.
+            // TaskObservations propagates traces separately.
             Object value = accessor.key().equals(ObservationThreadLocalAccessor.KEY) ? null : accessor.getValue();
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
@@ -113,8 +114,8 @@ public final class PropagatedContext implements CallerContext {
             values.putObject(key).set(kind.name(), JSON.valueToTree(value));
         } else if (loggedUnsupported.add(key)) {
             log.info(
-                    "The context value '{}' does not travel with tasks, on no node: it is a {}. Texts, numbers, dates, locales and maps"
-                            + " of texts do: register an accessor that gives one",
+                    "The context value '{}' is not propagated to tasks, because its type {} is not supported."
+                            + " Register an accessor that returns a string, number, date, locale or map of strings",
                     key,
                     value.getClass().getName());
         }
@@ -123,15 +124,15 @@ public final class PropagatedContext implements CallerContext {
     private static String toJson(String taskName, ObjectNode values) {
         String text;
         try {
-            // Within texts only, and the one character that is ASCII but not printable and not escaped.
+            // DEL is the only unprintable ASCII character that Jackson does not escape. DEL occurs only inside strings.
             text = JSON.writeValueAsString(values).replace("\u007f", "\\u007f");
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
         }
         if (text.length() > MAX_LENGTH) {
             throw new TaskRejectedException(
-                    "The context that travels with a task has " + text.length()
-                            + " characters, at most " + MAX_LENGTH + " are allowed. Values are: "
+                    "The task was not started: the caller's context has " + text.length() + " characters, but at most "
+                            + MAX_LENGTH + " are allowed. Shorten or remove some of these values: "
                             + String.join(", ", (Iterable<String>) values::fieldNames),
                     taskName,
                     null);
@@ -165,7 +166,7 @@ public final class PropagatedContext implements CallerContext {
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             try {
                 if (accessor instanceof ObservationThreadLocalAccessor observations) {
-                    // Its setValue() would open one more scope instead of removing any.
+                    // The setValue() of this accessor would open another scope instead of removing one.
                     observations.getObservationRegistry().setCurrentObservationScope(null);
                 } else if (accessor.getValue() != null) {
                     accessor.setValue();

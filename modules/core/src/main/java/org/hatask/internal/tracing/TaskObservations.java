@@ -22,11 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes an observation of every call, below it one of every attempt, and below that, on the node that executes it for another
- * one, one of its run. Of a local attempt there is no third one: the method runs in the scope of the attempt itself. What
- * belongs together is told by Micrometer's propagation, for which the link carries headers.
+ * Creates Micrometer observations: one for each call, a child for each attempt, and a grandchild for the run on a
+ * remote node. A local attempt has no observation for the run; the method runs in the scope of the attempt.
+ * Micrometer's propagation connects the observations across nodes, with headers that the link carries.
  *
- * <p>Handlers are the application's; what one throws costs the observation, never the call. Thread-safe.
+ * <p>An exception from one of the application's handlers may lose the observation, but never fails the call.
+ * Thread-safe.
  */
 public final class TaskObservations implements TaskObserver {
 
@@ -41,16 +42,18 @@ public final class TaskObservations implements TaskObserver {
     private volatile boolean failureLogged;
 
     /**
-     * @param registry asked at the first call, and not before: a registry may be customised by beans that need the engine, of
-     *     which this is a part
-     * @param self id of this node
+     * @param registry is not resolved before the first call, because beans that customize the registry may depend on
+     *     the engine
+     * @param self supplies the id of this node
      */
     public TaskObservations(Supplier<ObservationRegistry> registry, Supplier<String> self) {
         this.registry = registry;
         this.self = self;
     }
 
-    /** Whether meters of this name would be made of observations, and so measure what the meters of tasks do already. */
+    /**
+     * Returns whether a meter of this name is derived from these observations. Such meters duplicate the task meters.
+     */
     public static boolean isMeterOfObservation(String name) {
         String observation = name.endsWith(".active") ? name.substring(0, name.length() - ".active".length()) : name;
         return observation.equals(EXECUTION) || observation.equals(ATTEMPT) || observation.equals(RUN);
@@ -58,7 +61,8 @@ public final class TaskObservations implements TaskObserver {
 
     @Override
     public CallObserver callStarted(TaskDefinition task, String taskId) {
-        Observation execution = start(EXECUTION, Observation.Context::new, made -> describe(made, task, taskId, ""));
+        Observation execution =
+                start(EXECUTION, Observation.Context::new, created -> describe(created, task, taskId, ""));
         return execution.isNoop() ? CallObserver.NONE : new ObservedCall(execution);
     }
 
@@ -72,15 +76,15 @@ public final class TaskObservations implements TaskObserver {
         }
         Supplier<Observation.Context> context =
                 origin == AttemptOrigin.REMOTE ? () -> receiverContext(attempt.trace()) : Observation.Context::new;
-        return enter(start(RUN, context, made -> describeRun(made, attempt, origin)), true);
+        return enter(start(RUN, context, created -> describeRun(created, attempt, origin)), true);
     }
 
-    /** @param ends whether the observation ends with the run */
-    private RunObserver enter(Observation observation, boolean ends) {
-        return observation.isNoop() ? RunObserver.NONE : new ObservedRun(observation, ends);
+    /** @param ownsObservation whether the observation is stopped when the run finishes */
+    private RunObserver enter(Observation observation, boolean ownsObservation) {
+        return observation.isNoop() ? RunObserver.NONE : new ObservedRun(observation, ownsObservation);
     }
 
-    /** A method that runs in the scope of an observation, which is open from the start on. */
+    /** Keeps the scope of an observation open while the task's method runs. */
     private final class ObservedRun implements RunObserver {
 
         private final Observation observation;
@@ -88,9 +92,9 @@ public final class TaskObservations implements TaskObserver {
         private final Observation.@Nullable Scope outer = registry.get().getCurrentObservationScope();
         private Observation.@Nullable Scope scope;
 
-        ObservedRun(Observation observation, boolean ends) {
+        ObservedRun(Observation observation, boolean ownsObservation) {
             this.observation = observation;
-            this.ownsObservation = ends;
+            this.ownsObservation = ownsObservation;
             guarded(() -> scope = observation.openScope());
             if (scope == null) {
                 restoreOuterScope();
@@ -105,7 +109,7 @@ public final class TaskObservations implements TaskObserver {
             }
         }
 
-        /** Whatever handlers have done: the thread has other work afterwards. */
+        /** Restores the scope even if a handler has failed, because the thread is reused. */
         private void restoreOuterScope() {
             registry.get().setCurrentObservationScope(outer);
         }
@@ -131,7 +135,7 @@ public final class TaskObservations implements TaskObserver {
             Map<String, String> headers = here ? Map.of() : new LinkedHashMap<>();
             Supplier<Observation.Context> context = here ? Observation.Context::new : () -> senderContext(headers);
             Observation observation =
-                    startChild(execution, ATTEMPT, context, made -> describeAttempt(made, attempt, node, here));
+                    startChild(execution, ATTEMPT, context, created -> describeAttempt(created, attempt, node, here));
             return observation.isNoop() ? AttemptObserver.NONE : new ObservedAttempt(observation, headers);
         }
 
@@ -141,7 +145,9 @@ public final class TaskObservations implements TaskObserver {
         }
     }
 
-    /** An attempt of this node, which may be executed here: then its observation is found by it. */
+    /**
+     * The observation of an attempt. Also serves as the attempt's trace, so that a local run can find the observation.
+     */
     private final class ObservedAttempt implements AttemptObserver, Trace {
 
         private final Observation observation;
@@ -182,16 +188,16 @@ public final class TaskObservations implements TaskObserver {
         return context;
     }
 
-    private static void describe(Observation observation, TaskDefinition task, String taskId, String what) {
+    private static void describe(Observation observation, TaskDefinition task, String taskId, String nameSuffix) {
         observation
-                .contextualName(task.name() + what)
+                .contextualName(task.name() + nameSuffix)
                 .lowCardinalityKeyValue("ha.task.name", task.name())
                 .lowCardinalityKeyValue("ha.task.role", lower(task.role()))
                 .highCardinalityKeyValue("ha.task.id", taskId);
     }
 
-    private static void describe(Observation observation, Attempt attempt, String what) {
-        describe(observation, attempt.task(), attempt.taskId(), what);
+    private static void describe(Observation observation, Attempt attempt, String nameSuffix) {
+        describe(observation, attempt.task(), attempt.taskId(), nameSuffix);
         observation.highCardinalityKeyValue("ha.task.attempt", Integer.toString(attempt.number()));
         if (attempt.epoch() != 0) {
             observation.highCardinalityKeyValue("ha.epoch", Long.toString(attempt.epoch()));
@@ -217,21 +223,23 @@ public final class TaskObservations implements TaskObserver {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    // --- what handlers of the application may break
+    // --- calls that run the application's handlers, which may throw
 
     private Observation start(String name, Supplier<Observation.Context> context, Consumer<Observation> description) {
         Observation[] started = {Observation.NOOP};
         guarded(() -> {
-            Observation made = Observation.createNotStarted(name, context, registry.get());
-            if (!made.isNoop()) {
-                description.accept(made);
-                started[0] = made.start();
+            Observation created = Observation.createNotStarted(name, context, registry.get());
+            if (!created.isNoop()) {
+                description.accept(created);
+                started[0] = created.start();
             }
         });
         return started[0];
     }
 
-    /** In the parent's scope: to tracers the span of the thread is the parent, whatever the observation says. */
+    /**
+     * Starts the observation inside the parent's scope, because tracers use the thread's current span as the parent.
+     */
     private Observation startChild(
             Observation parent, String name, Supplier<Observation.Context> context, Consumer<Observation> description) {
         Observation[] started = {Observation.NOOP};
@@ -271,7 +279,10 @@ public final class TaskObservations implements TaskObserver {
         } catch (RuntimeException e) {
             if (!failureLogged) {
                 failureLogged = true;
-                log.warn("A handler of observations failed. Tasks go on without; further failures are not told", e);
+                log.warn(
+                        "An observation handler failed. Tasks continue, but their traces may be incomplete."
+                                + " Further handler failures are not logged",
+                        e);
             }
         }
     }

@@ -1,4 +1,7 @@
-/** Calls, attempts and executions as observations of Micrometer. Used only where that is on the class path. */
+/**
+ * Reports calls, attempts and runs as Micrometer observations, and propagates the caller's thread-locals to tasks. Used
+ * only if the Micrometer libraries are on the class path.
+ */
 @NullMarked
 package org.hatask.internal.tracing;
 

@@ -368,7 +368,7 @@ class ExecutionTest {
             nanos += wait.atMost().toNanos();
         }
 
-        assertThat(thrown(barred.next())).hasMessageContaining("forced open by hand");
+        assertThat(thrown(barred.next())).hasMessageContaining("forced open manually");
         assertThat(fitness.told).isEmpty();
     }
 
@@ -379,11 +379,11 @@ class ExecutionTest {
         while (unchosen.next() instanceof Step.Wait wait) {
             nanos += wait.atMost().toNanos();
         }
-        assertThat(thrown(unchosen.next())).hasMessageContaining("the balancing strategy chose none.");
+        assertThat(thrown(unchosen.next())).hasMessageContaining("the load balancer selected no node.");
 
         strategyWantsNone = false;
         assertThat(thrown(execution("any", false, Duration.ZERO).next()))
-                .hasMessageContaining("its time was over before one was asked.");
+                .hasMessageContaining("the timeout expired before any node was tried.");
     }
 
     @Test
@@ -441,7 +441,7 @@ class ExecutionTest {
                 .isInstanceOf(NoMasterException.class)
                 .hasMessageContaining("bean.master")
                 .hasMessageContaining("n2 (worker")
-                .hasMessageContaining("30000 ms");
+                .hasMessageContaining("Waited 30s.");
     }
 
     @Test
@@ -472,7 +472,7 @@ class ExecutionTest {
         view = view(new Master("n2", "n2-a", 8, Instant.EPOCH, "next"), n2, n3);
         Step.SendAttempt next = tried(execution.next());
         assertThat(next.node()).isEqualTo(n2);
-        execution.onOutcome(n2, new Outcome.Refused(Refusal.NOT_MASTER, "just taking up its mastership"));
+        execution.onOutcome(n2, new Outcome.Refused(Refusal.NOT_MASTER, "is being promoted"));
 
         Step.Wait soon = (Step.Wait) execution.next();
         assertThat(soon.atMost()).isEqualTo(Duration.ofMillis(5));
@@ -849,7 +849,7 @@ class ExecutionTest {
 
         assertThat(thrown(execution.next()))
                 .isInstanceOf(TaskRejectedException.class)
-                .hasMessageContaining("could deadlock");
+                .hasMessageContaining("could cause a deadlock");
         assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Execution.NESTED_MAX_WAIT);
     }
 
@@ -965,7 +965,7 @@ class ExecutionTest {
         assertThat(tried(execution("any").next()).node()).isEqualTo(stopping);
         assertThat(thrown(execution("master").next()))
                 .isInstanceOf(NoMasterException.class)
-                .hasMessageContaining("This node is about to stop");
+                .hasMessageContaining("This node is stopping");
     }
 
     @Test

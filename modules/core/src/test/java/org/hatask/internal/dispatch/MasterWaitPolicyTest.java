@@ -51,8 +51,8 @@ class MasterWaitPolicyTest {
     void theDeadOneIsNamedWithItsEpochSinceWhenAndWhatToDo() {
         assertThat(outlook.reasonNotToWait(view(List.of(N2), null, appointed("n1"))))
                 .hasValue(
-                        "The appointed master n1 of epoch 4 is gone since 2026-03-01T12:00:00Z, as far as this node knows."
-                                + " It is master again when it comes back under this id. To promote another node: POST"
+                        "The appointed master n1 of epoch 4 has been missing since 2026-03-01T12:00:00Z, as seen from this node."
+                                + " That node becomes master again when it restarts with the same id. To promote another node: POST"
                                 + " {\"action\": \"promote\", \"node\": \"n2\"} to the actuator endpoint 'ha' of any node"
                                 + " (/actuator/ha unless configured otherwise).");
     }
@@ -65,7 +65,7 @@ class MasterWaitPolicyTest {
         gone.add("n1");
 
         assertThat(outlook.reasonNotToWait(view)).hasValueSatisfying(text -> assertThat(text)
-                .startsWith("The appointed master n1 of epoch 4 cannot be reached."));
+                .startsWith("The appointed master n1 of epoch 4 is unreachable."));
     }
 
     @Test
@@ -83,7 +83,7 @@ class MasterWaitPolicyTest {
 
         assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, failed)))
                 .hasValueSatisfying(text -> assertThat(text)
-                        .startsWith("The appointed master n1 could not take it up: disk is full.")
+                        .startsWith("The appointed master n1 could not be promoted: disk is full.")
                         .contains("promote"));
         Node restarted = aNode("n1", "another").at(N1.uri()).startedAt(NOON).build();
         assertThat(outlook.reasonNotToWait(view(List.of(restarted, N2), null, failed)))
@@ -111,7 +111,7 @@ class MasterWaitPolicyTest {
         Node stopping = N2.withState(NodeState.DRAINING);
 
         assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(stopping(stopping, List.of(stopping))))
-                .hasValue("This node is about to stop, and no other node could be master.");
+                .hasValue("This node is stopping, and no other node can become master.");
         assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(stopping(stopping, List.of(N1, stopping))))
                 .isEmpty();
     }

@@ -70,7 +70,7 @@ class StateCodecTest {
 
         assertThatExceptionOfType(TaskArgumentException.class)
                 .isThrownBy(() -> codec.writeArguments(note, arguments))
-                .withMessageContaining("bean.note was not started on any node")
+                .withMessageContaining("bean.note was not started, because an argument cannot be serialized")
                 .withMessageContaining("note.attachment[0] is a java.io.ByteArrayInputStream");
     }
 
@@ -90,7 +90,7 @@ class StateCodecTest {
 
         assertThatExceptionOfType(TaskResultException.class)
                 .isThrownBy(() -> codec.readResult(note, lost))
-                .withMessageContaining("was executed and is not executed again")
+                .withMessageContaining("was executed and is not retried")
                 .withMessageContaining("attachment is a java.io.ByteArrayInputStream");
         assertThatExceptionOfType(TaskResultException.class)
                 .isThrownBy(() -> codec.readResult(note, tooLarge))

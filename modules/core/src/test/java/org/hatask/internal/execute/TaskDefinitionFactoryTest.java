@@ -329,7 +329,7 @@ class TaskDefinitionFactoryTest {
 
     static Stream<Arguments> typesThatStayBehind() {
         return Stream.of(
-                Arguments.of(StreamType.class, "what it returns is a java.util.stream.Stream"),
+                Arguments.of(StreamType.class, "result is a java.util.stream.Stream"),
                 Arguments.of(InputType.class, "in is a java.io.InputStream"),
                 Arguments.of(FileType.class, "file is a org.springframework.web.multipart.MultipartFile"),
                 Arguments.of(RequestType.class, "request is a jakarta.servlet.http.HttpServletRequest"),
@@ -337,8 +337,7 @@ class TaskDefinitionFactoryTest {
                 Arguments.of(FutureType.class, "returns java.util.concurrent.Future"),
                 Arguments.of(DeepType.class, "folder.uploads[1][].content is a java.io.InputStream"),
                 Arguments.of(
-                        BeanType.class,
-                        "what it returns.prices[] is a " + Prices.class.getName() + ", which is a Spring bean"));
+                        BeanType.class, "result.prices[] is a " + Prices.class.getName() + ", which is a Spring bean"));
     }
 
     @ParameterizedTest
@@ -416,14 +415,14 @@ class TaskDefinitionFactoryTest {
 
     static Stream<Arguments> whatCannotBeInterceptedOrMakesNoSenseIsRefusedWithBeanAndCure() {
         return Stream.of(
-                Arguments.of(FinalMethod.class, "is final", "public method that is neither static nor final"),
-                Arguments.of(PrivateMethod.class, "is private", "public method"),
+                Arguments.of(FinalMethod.class, "is final", "public, and neither static nor final"),
+                Arguments.of(PrivateMethod.class, "is private", "Make the method public"),
                 Arguments.of(FinalClass.class, "its class is final", "Remove 'final'"),
-                Arguments.of(BadTimeout.class, "timeout = 'soon'", "Write it like 500ms"),
-                Arguments.of(EndlessTimeout.class, "timeout = PT", "less than 290 years"),
+                Arguments.of(BadTimeout.class, "timeout = 'soon'", "Use a value such as 500ms"),
+                Arguments.of(EndlessTimeout.class, "timeout = 200000d", "less than 290 years"),
                 Arguments.of(DurableWithValue.class, "returns java.lang.String", "void or a CompletableFuture"),
                 Arguments.of(BadRetry.class, "retry.max-attempts = 0", "at least 1"),
-                Arguments.of(FluxOfValues.class, "reactor.core.publisher.Flux, a stream", "flux.collectList()"),
+                Arguments.of(FluxOfValues.class, "reactor.core.publisher.Flux, but a stream", "flux.collectList()"),
                 Arguments.of(ScheduledMono.class, "@Scheduled but returns a Mono", "mono.block()"),
                 Arguments.of(DurableMono.class, "returns reactor.core.publisher.Mono", "CompletableFuture"),
                 Arguments.of(AlsoAsync.class, "@Async", "CompletableFuture"));
@@ -579,9 +578,9 @@ class TaskDefinitionFactoryTest {
 
     @Test
     void aConsistentHashWithoutAUsableKeyEndsTheStartWithTheCure() {
-        assertRefused(WithoutKey.class, "no parameter is the key", "@BalanceKey");
-        assertRefused(RecordKey.class, "Money", "parameter of its own");
-        assertRefused(TwoKeys.class, "two parameters", "Mark one");
+        assertRefused(WithoutKey.class, "has no key parameter", "@BalanceKey");
+        assertRefused(RecordKey.class, "Money", "as a separate parameter");
+        assertRefused(TwoKeys.class, "two parameters", "Annotate only one");
     }
 
     static class BalancedDurable {
@@ -602,7 +601,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void aBalanceOfADurableTaskEndsTheStartWithTheCure() {
         assertRefused(BalancedDurable.class, "balance = WEIGHTED", "ha.tasks.\"[desk.task]\".balance");
-        assertRefused(KeyedDurable.class, "@BalanceKey", "Take @BalanceKey away");
+        assertRefused(KeyedDurable.class, "@BalanceKey", "Remove @BalanceKey");
     }
 
     @Test
@@ -668,7 +667,7 @@ class TaskDefinitionFactoryTest {
         assertRefused(factory, OfWorkers.class, "the role ANY", "role = MASTER");
         assertRefused(factory, KeyWithoutGroup.class, "no group", "group = \"accounts\"");
         assertRefused(factory, KeyOfUnknownGroup.class, "is not set", "ha.groups.orders.partitions=64");
-        assertRefused(factory, WithoutMasterKey.class, "64 masters", "@MasterKey");
+        assertRefused(factory, WithoutMasterKey.class, "64 partitions", "@MasterKey");
         assertRefused(factory, DurableWithMasterKey.class, "durable or scheduled", "delivery = DIRECT");
     }
 

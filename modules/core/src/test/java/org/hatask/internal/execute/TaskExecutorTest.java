@@ -438,7 +438,8 @@ class TaskExecutorTest {
                 }))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Refused(
-                        Refusal.BAD_ARGUMENTS, "reading them ended with java.lang.NoClassDefFoundError"));
+                        Refusal.BAD_ARGUMENTS,
+                        "deserializing the arguments failed with java.lang.NoClassDefFoundError"));
 
         assertThat(executor.inFlight()).isZero();
         assertThat(executor.submit(attempt("context"), () -> new Object[0])).succeedsWithin(LONG);
@@ -561,7 +562,7 @@ class TaskExecutorTest {
 
         assertThat(running).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
             assertThat(unknown.timedOut()).isFalse();
-            assertThat(unknown.reason()).contains("its caller had left");
+            assertThat(unknown.reason()).contains("the calling node had left");
         });
         assertThat(desk.interrupted).isTrue();
         assertRefused(waiting, Refusal.TOO_LATE);

@@ -60,7 +60,8 @@ class ValueCopierTest {
                     .call();
         }
 
-        assertThat(output.toString().split("changes its argument 'basket'", -1)).hasSize(2);
+        assertThat(output.toString().split("modifies its argument 'basket'", -1))
+                .hasSize(2);
         assertThat(output).contains("ha.dispatch.warn-of-changed-arguments");
     }
 
@@ -71,6 +72,6 @@ class ValueCopierTest {
 
         byValue.detectChanges(put, arguments, () -> "nothing").call();
 
-        assertThat(output).doesNotContain("changes its argument");
+        assertThat(output).doesNotContain("modifies its argument");
     }
 }

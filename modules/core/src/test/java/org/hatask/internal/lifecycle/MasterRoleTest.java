@@ -210,7 +210,7 @@ class MasterRoleTest {
         role.onGained(3);
         assertThat(attempt())
                 .isEqualTo(new Outcome.Refused(
-                        Refusal.NOT_MASTER, "node n1 is just taking up its mastership or handing it over"));
+                        Refusal.NOT_MASTER, "node n1 is being promoted or is handing over its mastership"));
         assertThat(role.isActive()).isFalse();
 
         runDuties();

@@ -515,7 +515,7 @@ class HaAutoConfigurationTest {
     @Test
     void aTaskCalledByWhatStartsTheApplicationIsRefusedAtOnce() {
         runner.withUserConfiguration(WithDesk.class, Hasty.class).run(context -> assertThat(context.getStartupFailure())
-                .hasStackTraceContaining("called while the application starts")
+                .hasStackTraceContaining("the thread that starts the application called the task")
                 .hasStackTraceContaining("ApplicationRunner"));
     }
 

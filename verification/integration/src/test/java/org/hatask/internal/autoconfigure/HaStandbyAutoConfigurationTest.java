@@ -309,14 +309,14 @@ class HaStandbyAutoConfigurationTest {
     void whatCannotBeMarkedEndsTheStartWithACure() {
         Map<Class<?>, String> refused = Map.of(
                 Receiver.class, "[receive]",
-                Processor.class, "part of the container",
-                Config.class, "part of the container",
+                Processor.class, "Spring infrastructure",
+                Config.class, "Spring infrastructure",
                 Props.class, "configuration",
                 Prototype.class, "scope 'prototype'",
                 PerRequest.class, "scope 'request'",
                 Maker.class, "FactoryBean",
                 Final.class, "final",
-                Smart.class, "which events",
+                Smart.class, "its event types",
                 Filter.class, "web server");
         refused = new HashMap<>(refused);
         refused.put(Declares.class, "'other'");

@@ -405,7 +405,7 @@ class ColdStandbyTest {
 
         context.close();
 
-        assertThat(promotion.join()).hasMessageContaining("the application stops");
+        assertThat(promotion.join()).hasMessageContaining("the application is stopping");
         assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
         assertThat(LOG).doesNotContain("start book", "open desk over 42");
     }
@@ -425,7 +425,7 @@ class ColdStandbyTest {
 
         assertThatExceptionOfType(StandbyException.class)
                 .isThrownBy(context.getBean(Shop.class)::trade)
-                .withMessageContaining("just being promoted");
+                .withMessageContaining("still being promoted");
 
         Book.constructing.countDown();
         promotion.join();
