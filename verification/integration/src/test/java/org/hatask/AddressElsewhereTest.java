@@ -175,8 +175,8 @@ class AddressElsewhereTest {
                 assertThat(text).doesNotContain("secret");
                 assertThat(heard).hasSizeLessThan(200);
             }
-            String line =
-                    "No link to n9 (http://127.0.0.1:" + stranger.port() + "): it does not hold this cluster's key";
+            String line = "Cannot open a link to n9 (http://127.0.0.1:" + stranger.port()
+                    + "): the peer does not have this cluster's key";
             assertThat(output.getOut().split(Pattern.quote(line), -1)).hasSize(2);
         }
     }

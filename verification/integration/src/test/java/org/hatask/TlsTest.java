@@ -156,7 +156,8 @@ class TlsTest {
         nodes.awaitAgreement();
 
         callsStayOn("n1", 10);
-        await().until(() -> output.getOut().contains("if it asks for certificates of clients, then the key in"));
+        await().until(() ->
+                output.getOut().contains("if the peer requires client certificates, it must trust the certificate in"));
         assertThat(links("n1")).isZero();
     }
 
@@ -166,18 +167,19 @@ class TlsTest {
         nodes.start("n1", with(bundle("node", "node", "ca"), "server.ssl.bundle=node"));
         // They reach n1, but are not reached.
         Map<String, String> reasons = Map.of(
-                "expired", "its TLS certificate has expired (NotAfter: ",
+                "expired", "the peer's TLS certificate has expired (NotAfter: ",
                 "renewed",
-                        "its TLS certificate is not trusted here: put its issuer into the trust material of ha.link.ssl",
+                        "the peer's TLS certificate is not trusted; add its issuer to the trust store of ha.link.ssl",
                 "elsewhere",
-                        "its TLS certificate is not for 127.0.0.1: issue one with that as a subject alternative name");
+                        "the peer's TLS certificate is not valid for 127.0.0.1; issue a certificate with that subject alternative name");
         for (String bad : reasons.keySet()) {
             nodes.start(bad, with(bundle("node", bad, "ca"), "server.ssl.bundle=node"));
         }
         nodes.awaitAgreement();
 
         Map<String, String> lines = new HashMap<>();
-        reasons.forEach((bad, reason) -> lines.put(bad, "No link to " + bad + " (" + uri(bad) + "): " + reason));
+        reasons.forEach(
+                (bad, reason) -> lines.put(bad, "Cannot open a link to " + bad + " (" + uri(bad) + "): " + reason));
         await().until(() -> {
             nodes.bean("n1", WhereDesk.class).where();
             return lines.values().stream().allMatch(line -> output.getOut().contains(line));
@@ -205,9 +207,9 @@ class TlsTest {
         callsStayOn("n1", 10);
 
         await().untilAsserted(() -> assertThat(output)
-                .contains("No link to n2 ("
+                .contains("Cannot open a link to n2 ("
                         + uri("n2")
-                        + "): its address is without TLS, and ha.link.ssl.bundle is set here"));
+                        + "): the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS"));
     }
 
     @Proof

@@ -118,7 +118,7 @@ class RecentEventsTest {
     @Test
     void aNodeThatWasReachedAgainBeforeItLeftHasNotVanished() {
         health(n2, Status.UP, Status.UNREACHABLE, "connection refused");
-        health(n2, Status.UNREACHABLE, Status.UP, "it is well");
+        health(n2, Status.UNREACHABLE, Status.UP, "the node is healthy");
         members(n1);
 
         assertThat(events.departed())

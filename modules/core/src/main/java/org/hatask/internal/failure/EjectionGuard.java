@@ -7,35 +7,40 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Keeps the judgement from doing more harm than the failure: which of the sick nodes really get no work. Where more than
- * half of the nodes look sick, it is more likely that something they share, or the judge's own machine, is: then all are
- * used. Stateless.
+ * Decides which sick nodes are ejected, which means that they get no calls.
+ *
+ * <p>Ejecting too many nodes would do more harm than the failure. If more than half of the nodes look sick, the cause is probably a
+ * shared dependency or this node itself, so no node is ejected. This state is called panic. Stateless.
  */
 final class EjectionGuard {
 
     private EjectionGuard() {}
 
     /**
-     * @param incarnation of a living node
-     * @param sick whether it would be left out
-     * @param since when it fell ill, in nanoseconds of any clock; only for those that are sick
+     * A reachable node that can receive tasks.
+     *
+     * @param incarnation the incarnation of the node
+     * @param sick whether failure detection would eject the node
+     * @param since when the node became sick, in monotonic nanoseconds; meaningful only for a sick node
      */
     record EjectionCandidate(String incarnation, boolean sick, long since) {}
 
     /**
-     * @param ejected incarnations of the nodes that get no work
-     * @param panic whether so many look sick that nobody is left out
+     * The result of {@link #decide}.
+     *
+     * @param ejected the incarnations of the nodes that get no calls
+     * @param panic whether so many nodes look sick that none is ejected
      */
     record EjectionDecision(Set<String> ejected, boolean panic) {}
 
-    /** @param maxEjected percentage of the living nodes that may be left out, counted with the one to be left out */
+    /** Selects the nodes to eject: at most {@code maxEjected} percent of the living nodes, and never all of them. */
     static EjectionDecision decide(List<EjectionCandidate> living, int maxEjected) {
         List<EjectionCandidate> sick = new ArrayList<>(living);
         sick.removeIf(node -> !node.sick());
         if (sick.size() * 2 > living.size()) {
             return new EjectionDecision(Set.of(), true);
         }
-        // Who was left out first stays so: otherwise a second sick node would bring the first one back.
+        // Eject the longest-sick nodes first. Otherwise a second sick node could bring the first one back into use.
         sick.sort(Comparator.comparingLong(EjectionCandidate::since).thenComparing(EjectionCandidate::incarnation));
         Set<String> ejected = new HashSet<>();
         for (EjectionCandidate node : sick) {

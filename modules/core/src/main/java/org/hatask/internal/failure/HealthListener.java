@@ -2,20 +2,20 @@ package org.hatask.internal.failure;
 
 import org.hatask.internal.cluster.Node;
 
-/** Hears of changes of health, in order. Called by whoever finds out, so it must not block and hands on what takes time. */
+/** Receives health changes in order. Called on the thread that detects the change, and must not block. */
 public interface HealthListener {
 
-    /** This node thinks otherwise of a node than before. */
+    /** Reports that the health status of a node has changed, as observed by this node. */
     void healthChanged(Node node, NodeCondition before, NodeCondition after);
 
     /**
-     * So many nodes look sick that the judgement is distrusted and all are used, or that is over.
+     * Reports the start or the end of panic, the state in which so many nodes look sick that none is ejected.
      *
-     * @param sick how many look sick
-     * @param living of how many
+     * @param sick the number of nodes that look sick
+     * @param living the number of reachable nodes that can receive tasks
      */
     void panicChanged(boolean panic, int sick, int living);
 
-    /** A task is overdue on several nodes: the task is sick, not they. */
+    /** Reports that a task is overdue on several nodes, so the cause is the task and not the nodes. */
     void sickTaskDetected(SickTask task);
 }

@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node said of itself last, over a link that is open.
+ * The health data from the latest heartbeat of a node with an open link.
  *
- * @param nodeId its id
- * @param incarnation its incarnation
- * @param suspect why it takes no work, or null
- * @param overdue the overdue tasks that run on it
+ * @param nodeId the id of the node
+ * @param incarnation the incarnation of the node
+ * @param suspect the reason why the node is suspect, or null
+ * @param overdue the overdue tasks that run on the node
  */
 public record HealthReport(
         String nodeId, String incarnation, @Nullable String suspect, List<OverdueTask> overdue) {

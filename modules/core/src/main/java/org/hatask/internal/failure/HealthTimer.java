@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets time pass for the judgement of nodes: one thread, twenty times a second. Runs from its creation to its close; the
- * first time on the creating thread, so that what is looked up late is looked up there.
+ * Runs the health checks twenty times a second on one thread, from construction until {@link #close}. The first check runs on the
+ * constructing thread, so that lazily resolved beans are resolved there.
  */
 public final class HealthTimer implements AutoCloseable {
 
@@ -18,14 +18,14 @@ public final class HealthTimer implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, new DaemonThreads("ha-health-"));
 
-    /** @param stuckTasks looks at this node before {@code health} looks at all */
+    /** Starts the timer. Each tick checks this node for stuck tasks, and then evaluates the health of all nodes. */
     public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health) {
         Runnable tick = () -> {
             try {
                 stuckTasks.tick();
                 health.tick();
             } catch (RuntimeException | Error e) {
-                log.error("The health of the nodes could not be judged; trying again", e);
+                log.error("Failed to evaluate the health of the nodes; retrying at the next tick", e);
             }
         };
         tick.run();

@@ -6,12 +6,14 @@ import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
 import io.github.resilience4j.circuitbreaker.IllegalStateTransitionException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,10 +42,10 @@ final class NodeBreaker {
     private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
 
     private static final StatusWithReason UP = new StatusWithReason(Status.UP, null);
-    private static final StatusWithReason UNREACHABLE = new StatusWithReason(
-            Status.UNREACHABLE, "this node could not reach it the last time it tried, or heard nothing of it");
+    private static final StatusWithReason UNREACHABLE =
+            new StatusWithReason(Status.UNREACHABLE, "the last connection attempt failed or heartbeats are missing");
 
-    /** A status with its reason, which is null for {@link Status#UP}. */
+    /** A health status with its reason, which is null for {@link Status#UP}. */
     record StatusWithReason(Status status, @Nullable String reason) {}
 
     private final Node node;
@@ -52,7 +54,7 @@ final class NodeBreaker {
     private final long rampNanos;
     private final LongSupplier nanoTime;
 
-    /** Phases that ended since the last {@link #drainStatuses}, so that listeners do not miss a short one. */
+    /** The statuses that ended since the last {@link #drainStatuses}, so that listeners do not miss a short one. */
     private final List<StatusWithReason> pastStatuses = new ArrayList<>();
 
     /** The state of the circuit breaker at the last {@link #update}. */
@@ -96,7 +98,7 @@ final class NodeBreaker {
     // --- calls
 
     /**
-     * Asks for permission to make a call.
+     * Requests permission to make a call.
      *
      * @param anyway whether the call is made in any case
      * @return the generation of the call, {@link #UNCOUNTED} or {@link #DENIED}
@@ -113,12 +115,12 @@ final class NodeBreaker {
     }
 
     /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
-    synchronized boolean record(int callGeneration, HealthSignal evidence, long tookNanos, long slowAfterNanos) {
+    synchronized boolean record(int callGeneration, HealthSignal signal, long tookNanos, long slowAfterNanos) {
         boolean changed = refresh();
         if (callGeneration != generation) {
             return changed;
         }
-        if (evidence == HealthSignal.NONE) {
+        if (signal == HealthSignal.NONE) {
             if (state == State.HALF_OPEN) {
                 breaker.releasePermission();
                 probesLeft++;
@@ -128,7 +130,7 @@ final class NodeBreaker {
         // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
         long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
         long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
-        return evidence == HealthSignal.BAD
+        return signal == HealthSignal.BAD
                 ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
                 : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
     }
@@ -143,7 +145,7 @@ final class NodeBreaker {
         }
     }
 
-    /** Returns whether the node gets any calls, whatever its share is. */
+    /** Returns whether the node gets any calls, regardless of its share. */
     synchronized boolean isAvailable() {
         return !isSick() || !isEjected() || state == State.HALF_OPEN && probesLeft > 0;
     }
@@ -254,7 +256,7 @@ final class NodeBreaker {
     /**
      * Runs an action on the circuit breaker and derives the status from the resulting state.
      *
-     * @param intended the phase that the action is meant to start, or null to derive the phase from the new state. Ignored if an
+     * @param intended the status that the action is meant to start, or null to derive the status from the new state. Ignored if an
      *     operator has chosen a different state in the meantime.
      * @return whether the state of the circuit breaker changed
      */
@@ -319,15 +321,16 @@ final class NodeBreaker {
 
     private StatusWithReason statusAfter(State before) {
         return switch (state) {
-            case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by hand");
+            case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by an operator");
             case OPEN -> new StatusWithReason(Status.SICK, describeBadCalls(before));
             case HALF_OPEN ->
                 new StatusWithReason(
-                        Status.PROBING, before == State.OPEN ? "its quarantine is over after " + health.reason() : "");
+                        Status.PROBING,
+                        before == State.OPEN ? "its quarantine is over; the cause was: " + health.reason() : "");
             case CLOSED ->
                 before == State.HALF_OPEN
                         ? new StatusWithReason(
-                                Status.RAMPING, "it has answered its probes, its share of the work grows")
+                                Status.RAMPING, "the probes succeeded, and its share of the calls is increasing")
                         : UP;
             case DISABLED, METRICS_ONLY -> UP;
         };
@@ -339,10 +342,10 @@ final class NodeBreaker {
         int bad = metrics.getNumberOfFailedCalls();
         int slow = metrics.getNumberOfSlowFailedCalls();
         String window = config.getSlidingWindowType() == SlidingWindowType.TIME_BASED
-                ? " calls within " + config.getSlidingWindowSize() + " s"
-                : " last calls";
+                ? " calls within " + Durations.format(Duration.ofSeconds(config.getSlidingWindowSize()))
+                : " recent calls";
         return bad + " of " + metrics.getNumberOfBufferedCalls() + (before == State.HALF_OPEN ? " probes" : window)
-                + " were bad (" + slow + " too slow, " + (bad - slow) + " without an answer)";
+                + " were bad (" + slow + " too slow, " + (bad - slow) + " without a response)";
     }
 
     // --- queries
@@ -374,19 +377,20 @@ final class NodeBreaker {
         return unreachable;
     }
 
-    /** Returns the phases since the last call, in order. The last element is the current phase. */
+    /** Returns the statuses since the last call, in order. The last element is the current status. */
     synchronized List<StatusWithReason> drainStatuses() {
         StatusWithReason current = currentStatus();
-        List<StatusWithReason> phases = new ArrayList<>(pastStatuses);
-        phases.add(current);
+        List<StatusWithReason> statuses = new ArrayList<>(pastStatuses);
+        statuses.add(current);
         pastStatuses.clear();
-        return phases;
+        return statuses;
     }
 
     synchronized StatusWithReason currentStatus() {
         return isSick() && !isEjected() && !unreachable
                 ? new StatusWithReason(
-                        health.status(), health.reason() + "; it gets work all the same, as too many would be left out")
+                        health.status(),
+                        health.reason() + "; the node still gets calls, because too many nodes would be ejected")
                 : visibleStatus();
     }
 
@@ -396,7 +400,7 @@ final class NodeBreaker {
         static final BadCallException INSTANCE = new BadCallException();
 
         private BadCallException() {
-            super("bad answer", null, false, false);
+            super("slow or unanswered call", null, false, false);
         }
     }
 }

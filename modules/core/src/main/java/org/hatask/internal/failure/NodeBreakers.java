@@ -33,19 +33,21 @@ public final class NodeBreakers {
     private final CircuitBreakerConfig config;
 
     /**
-     * @param registry may hold a configuration named {@link #SHARED}, which then counts instead of the settings
-     * @param nanoTime monotonic clock of windows and quarantines
-     * @param clock wall clock for the timestamps of events
+     * Registers the shared configuration of the nodes' circuit breakers.
+     *
+     * @param registry may contain a configuration named {@link #SHARED}, which then replaces the settings
+     * @param nanoTime the monotonic clock for windows and quarantines
+     * @param clock the wall clock for the timestamps of events
      */
     public NodeBreakers(CircuitBreakerRegistry registry, FailureSettings settings, LongSupplier nanoTime, Clock clock) {
         this.registry = registry;
-        CircuitBreakerConfig wanted = registry.getConfiguration(SHARED).orElseGet(() -> configFrom(settings));
-        this.config = complete(wanted, clock(nanoTime, clock));
+        CircuitBreakerConfig base = registry.getConfiguration(SHARED).orElseGet(() -> configFrom(settings));
+        this.config = complete(base, clock(nanoTime, clock));
         registry.addConfiguration(SHARED, config);
     }
 
     private static CircuitBreakerConfig configFrom(FailureSettings settings) {
-        // One by one: the method that takes all three is missing in Resilience4j 2.3.
+        // Use separate setters, because Resilience4j 2.3 lacks the method that sets all three window options.
         return CircuitBreakerConfig.custom()
                 .slidingWindowType(SlidingWindowType.TIME_BASED)
                 .slidingWindowSize((int) settings.window().toSeconds())
@@ -58,14 +60,14 @@ public final class NodeBreakers {
     }
 
     /** Copies the settings that an application may choose, and adds the settings that the engine relies on. */
-    private static CircuitBreakerConfig complete(CircuitBreakerConfig wanted, Clock clock) {
+    private static CircuitBreakerConfig complete(CircuitBreakerConfig base, Clock clock) {
         CircuitBreakerConfig.Builder config = CircuitBreakerConfig.custom()
-                .slidingWindowType(wanted.getSlidingWindowType())
-                .slidingWindowSize(wanted.getSlidingWindowSize())
-                .minimumNumberOfCalls(wanted.getMinimumNumberOfCalls())
-                .failureRateThreshold(wanted.getFailureRateThreshold())
-                .permittedNumberOfCallsInHalfOpenState(wanted.getPermittedNumberOfCallsInHalfOpenState())
-                .waitIntervalFunctionInOpenState(wanted.getWaitIntervalFunctionInOpenState())
+                .slidingWindowType(base.getSlidingWindowType())
+                .slidingWindowSize(base.getSlidingWindowSize())
+                .minimumNumberOfCalls(base.getMinimumNumberOfCalls())
+                .failureRateThreshold(base.getFailureRateThreshold())
+                .permittedNumberOfCallsInHalfOpenState(base.getPermittedNumberOfCallsInHalfOpenState())
+                .waitIntervalFunctionInOpenState(base.getWaitIntervalFunctionInOpenState())
                 .slowCallDurationThreshold(SLOW_CALL_THRESHOLD)
                 .slowCallRateThreshold(100);
         try {
@@ -82,7 +84,7 @@ public final class NodeBreakers {
     private static final class SinceVersion23 {
 
         static CircuitBreakerConfig.Builder complete(CircuitBreakerConfig.Builder config, Clock clock) {
-            // The lock-free window reads the system's clock whatever it is given.
+            // The lock-free window ignores the configured clock.
             return config.slidingWindowSynchronizationStrategy(SlidingWindowSynchronizationStrategy.SYNCHRONIZED)
                     .clock(clock);
         }
@@ -149,9 +151,9 @@ public final class NodeBreakers {
 
     /** Returns a clock that starts at the wall-clock time and advances with the monotonic clock. */
     private static Clock clock(LongSupplier nanoTime, Clock clock) {
-        Instant begin = clock.instant();
-        long beginNanos = nanoTime.getAsLong();
-        InstantSource time = () -> begin.plusNanos(nanoTime.getAsLong() - beginNanos);
+        Instant start = clock.instant();
+        long startNanos = nanoTime.getAsLong();
+        InstantSource time = () -> start.plusNanos(nanoTime.getAsLong() - startNanos);
         return time.withZone(ZoneOffset.UTC);
     }
 }

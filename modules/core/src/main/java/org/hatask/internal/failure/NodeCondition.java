@@ -5,10 +5,10 @@ import org.hatask.NodeHealthChangedEvent.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node thinks of a node.
+ * The health of a node, as observed by this node.
  *
- * @param status in a word
- * @param reason why it is not up, as a sentence without its end; null while it is up
- * @param since when that came about, by this node's clock
+ * @param status the health status
+ * @param reason why the node is not up, as a clause without a final period; null while the node is up
+ * @param since when the status last changed, by this node's clock
  */
 public record NodeCondition(Status status, @Nullable String reason, Instant since) {}

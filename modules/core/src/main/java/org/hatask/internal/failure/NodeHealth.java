@@ -43,9 +43,9 @@ public final class NodeHealth implements NodeHealthGate {
     private static final int MAX_DEPARTURES = 100;
 
     /**
-     * What a node that has left passes on to its next incarnation.
+     * The state that a departed node passes on to its next incarnation.
      *
-     * @param breaker read only when the successor joins, because an operator's command may still be under way
+     * @param breaker read only when the successor joins, because an operator command may still be in progress
      * @param sickReason null unless the successor must start with probes
      */
     private record DepartedNode(
@@ -76,13 +76,15 @@ public final class NodeHealth implements NodeHealthGate {
     private volatile List<SickTask> sickTasks = List.of();
 
     /**
+     * Creates the health tracker.
+     *
      * @param registry holds the nodes' circuit breakers
      * @param longestTask the default timeout of a call; an overdue task is remembered for twice as long
      * @param view returns the current cluster view
      * @param reachable tests whether another node was reachable recently
      * @param reports returns the latest report of each node that has sent one, including this node
      * @param nanoTime the monotonic clock of the attempts' deadlines
-     * @param clock wall clock for the timestamps of conditions
+     * @param clock the wall clock for the timestamps of conditions
      */
     public NodeHealth(
             FailureSettings settings,
@@ -237,12 +239,12 @@ public final class NodeHealth implements NodeHealthGate {
         }
 
         /** Records the call at most once, and returns whether the state of the node changed. */
-        private synchronized boolean record(HealthSignal evidence, long took) {
+        private synchronized boolean record(HealthSignal signal, long took) {
             if (recorded) {
                 return false;
             }
             recorded = true;
-            return breaker.record(generation, evidence, took, slowAfterNanos);
+            return breaker.record(generation, signal, took, slowAfterNanos);
         }
     }
 
@@ -293,7 +295,8 @@ public final class NodeHealth implements NodeHealthGate {
         CircuitBreaker circuitBreaker = registry.add(node, former == null ? null : former.breaker());
         NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
         if (former != null && former.sickReason() != null) {
-            created.startProbing("it was started again after " + former.sickReason());
+            created.startProbing(
+                    "the node was restarted; its previous incarnation was unhealthy: " + former.sickReason());
         }
         return created;
     }
@@ -310,7 +313,7 @@ public final class NodeHealth implements NodeHealthGate {
             if (reason != null) {
                 breaker.markSuspect(reason);
             } else {
-                breaker.clearSuspect("the task that was stuck on it has ended");
+                breaker.clearSuspect("the stuck task has finished");
             }
             updateReachability(breaker, report != null);
         }
@@ -329,7 +332,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     private static String describe(OverdueTask entry) {
-        return "task " + entry.task() + " (" + entry.taskId() + ") has not ended within its timeout";
+        return "task " + entry.task() + " (" + entry.taskId() + ") has not finished within its timeout";
     }
 
     private void updateAttribution(List<OverdueTask> observed, Collection<HealthReport> latest, long now) {
@@ -339,7 +342,7 @@ public final class NodeHealth implements NodeHealthGate {
         sickTasks = attribution.sickTasks();
     }
 
-    /** Quarantines the node, unless the task is to blame. Long calls are too rare to fill the window of a circuit breaker. */
+    /** Quarantines the node, unless the task is the cause. Long calls are too rare to fill the window of a circuit breaker. */
     private synchronized void onLongCallTimeout(NodeBreaker breaker, Attempt attempt, long tookNanos) {
         OverdueTask overdue = new OverdueTask(
                 attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
@@ -387,12 +390,12 @@ public final class NodeHealth implements NodeHealthGate {
 
     private void publish(NodeBreaker breaker) {
         String incarnation = breaker.node().incarnation();
-        for (StatusWithReason phase : breaker.drainStatuses()) {
+        for (StatusWithReason next : breaker.drainStatuses()) {
             NodeCondition before =
                     published.computeIfAbsent(incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
-            boolean changed = before.status() != phase.status();
+            boolean changed = before.status() != next.status();
             NodeCondition after =
-                    new NodeCondition(phase.status(), phase.reason(), changed ? clock.instant() : before.since());
+                    new NodeCondition(next.status(), next.reason(), changed ? clock.instant() : before.since());
             published.put(incarnation, after);
             if (changed) {
                 listener.healthChanged(breaker.node(), before, after);

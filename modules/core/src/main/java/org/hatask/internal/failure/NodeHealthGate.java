@@ -7,53 +7,52 @@ import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the dispatch asks before an attempt and tells of it afterwards. Thread-safe, never blocks, quick: it is on the way of
- * every call, local ones included.
+ * Lets the dispatcher select healthy nodes before an attempt, and record the outcome afterwards.
+ *
+ * <p>Implementations are thread-safe, fast and non-blocking, because every call uses them, including local calls. The filter methods
+ * may return an empty list, and return the given list itself if all nodes pass.
  */
 public interface NodeHealthGate {
 
-    /**
-     * Those of the nodes to which people have not forbidden work; may be none. The list itself when it is all of them. Whoever is
-     * not among them is not asked, and no last resort either.
-     */
+    /** Removes the nodes whose circuit breaker an operator has forced open. Such nodes get no calls, not even as a fallback. */
     List<Node> withoutForcedOpen(List<Node> nodes);
 
     /**
-     * Those of the nodes that may get work now; may be none. The list itself when it is all of them. A node whose share grows
-     * is among them as often as is its share, so whoever asks uses that up: {@link #availableNodes} does not.
+     * Returns the nodes that may get the next call. A node that is ramping up is included in proportion to its share, so each
+     * invocation uses up part of that share. {@link #availableNodes} has no such side effect.
      */
     List<Node> admitNodes(List<Node> nodes);
 
-    /** Those of the nodes that get work now or, with a growing share, now and then. To ask changes nothing. */
+    /** Returns the nodes that get any calls at present, including the nodes that are ramping up. Has no side effect. */
     List<Node> availableNodes(List<Node> nodes);
 
-    /** Where to turn when none is fit: some of the nodes, and all of them rather than none. */
+    /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */
     List<Node> fallbackNodes(List<Node> nodes);
 
-    /** What is thought of the node, and why. */
+    /** Returns the health of a node. */
     NodeCondition condition(Node node);
 
     /**
-     * An attempt is about to be made on a node that was chosen.
+     * Requests permission for an attempt on the chosen node, and starts tracking the attempt.
      *
-     * @param anyway whether there is no other choice
-     * @param now by the monotonic clock of the attempts' deadlines, in nanoseconds
-     * @return null when the node gets no work just now after all; never null with {@code anyway}
+     * @param anyway whether the attempt must be allowed because there is no other node
+     * @param now the current time in nanoseconds, on the monotonic clock of the attempts' deadlines
+     * @return null if the node may not get a call now; never null if {@code anyway} is set
      */
     @Nullable
     AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now);
 
-    /** An attempt under way. Ends once, by {@link #complete} or {@link #abandon}; whatever comes afterwards means nothing. */
+    /** Tracks a running attempt. Only the first call of {@link #complete} or {@link #abandon} has an effect. */
     interface AttemptPermit {
 
         /**
-         * It became this.
+         * Records the outcome of the attempt.
          *
-         * @param now as at its beginning
+         * @param now the current time, on the same clock as at the start of the attempt
          */
         void complete(Outcome outcome, long now);
 
-        /** It came to nothing, and that tells nothing of the node. */
+        /** Stops tracking the attempt without affecting the health of the node. */
         void abandon();
     }
 }

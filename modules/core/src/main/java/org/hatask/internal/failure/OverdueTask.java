@@ -1,11 +1,11 @@
 package org.hatask.internal.failure;
 
 /**
- * A task that has not ended within its timeout.
+ * A task that has not finished within its timeout.
  *
- * @param task name of the task
- * @param taskId id of the execution
- * @param nodeId id of the node on which it runs
- * @param runningMillis since when
+ * @param task the name of the task
+ * @param taskId the id of the execution
+ * @param nodeId the id of the node on which the task runs
+ * @param runningMillis the time since the attempt started
  */
 public record OverdueTask(String task, String taskId, String nodeId, long runningMillis) {}

@@ -10,9 +10,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose fault it is that a task is overdue. On one node, that node's; on a second one too, the task's own: then it is reported
- * as sick, and only the node that was blamed first stays so. The blame is remembered for a while after the task has ended, as
- * a task that is to blame is often executed again elsewhere and takes its time there.
+ * Decides whether the node or the task is responsible when a task is overdue.
+ *
+ * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task is reported as
+ * sick, and only the first node stays responsible. The history is kept for a while after the task has finished, because a slow task is
+ * often retried on another node and becomes overdue there later.
  *
  * <p>Owned by {@link NodeHealth} and guarded by its monitor.
  */
@@ -29,71 +31,71 @@ final class OverdueTaskAttribution {
         private long lastSeen;
         private @Nullable SickTask sick;
 
-        OverdueHistory(String blamed) {
-            this.responsibleNode = blamed;
+        OverdueHistory(String responsibleNode) {
+            this.responsibleNode = responsibleNode;
         }
     }
 
-    /** @param memory how long the blame is remembered */
-    OverdueTaskAttribution(Duration memory, Clock clock) {
-        this.retention = memory;
+    /** Creates an attribution that keeps the history of a task for {@code retention} after the task was last overdue. */
+    OverdueTaskAttribution(Duration retention, Clock clock) {
+        this.retention = retention;
         this.clock = clock;
     }
 
-    /**
-     * Takes in all that is overdue now.
-     *
-     * @return tasks that have turned out to be sick
-     */
+    /** Records all tasks that are overdue now, and returns the tasks that are newly sick or overdue on a further node. */
     List<SickTask> update(List<OverdueTask> overdue, long now) {
         List<SickTask> found = new ArrayList<>();
-        histories.values().forEach(known -> known.runningMillis.clear());
+        histories.values().forEach(history -> history.runningMillis.clear());
         for (OverdueTask entry : overdue) {
-            OverdueHistory known = histories.computeIfAbsent(entry.task(), task -> new OverdueHistory(entry.nodeId()));
-            known.lastSeen = now;
-            known.runningMillis.merge(entry.nodeId(), entry.runningMillis(), Math::max);
-            if (!known.nodes.contains(entry.nodeId())) {
-                known.nodes.add(entry.nodeId());
+            OverdueHistory history =
+                    histories.computeIfAbsent(entry.task(), task -> new OverdueHistory(entry.nodeId()));
+            history.lastSeen = now;
+            history.runningMillis.merge(entry.nodeId(), entry.runningMillis(), Math::max);
+            if (!history.nodes.contains(entry.nodeId())) {
+                history.nodes.add(entry.nodeId());
             }
         }
-        histories.forEach((task, known) -> {
-            known.responsibleNode = selectResponsibleNode(known);
-            SickTask before = known.sick;
-            if (known.nodes.size() > 1 && (before == null || before.nodes().size() < known.nodes.size())) {
-                known.sick = new SickTask(task, known.nodes, before == null ? clock.instant() : before.since());
-                found.add(known.sick);
+        histories.forEach((task, history) -> {
+            history.responsibleNode = selectResponsibleNode(history);
+            SickTask before = history.sick;
+            if (history.nodes.size() > 1 && (before == null || before.nodes().size() < history.nodes.size())) {
+                history.sick = new SickTask(task, history.nodes, before == null ? clock.instant() : before.since());
+                found.add(history.sick);
             }
         });
-        histories.values().removeIf(known -> now - known.lastSeen > retention.toNanos());
+        histories.values().removeIf(history -> now - history.lastSeen > retention.toNanos());
         return found;
     }
 
-    /** Two nodes may each have blamed itself before they heard of each other: on both it is the one where it began. */
-    private static String selectResponsibleNode(OverdueHistory known) {
-        Long longest = known.runningMillis.get(known.responsibleNode);
-        String blamed = known.responsibleNode;
+    /**
+     * Selects the node on which the task has run longest. Two nodes may each have selected themselves before exchanging reports, and
+     * this rule makes them agree.
+     */
+    private static String selectResponsibleNode(OverdueHistory history) {
+        Long longest = history.runningMillis.get(history.responsibleNode);
+        String responsibleNode = history.responsibleNode;
         if (longest == null) {
-            return blamed;
+            return responsibleNode;
         }
-        for (Map.Entry<String, Long> entry : known.runningMillis.entrySet()) {
+        for (Map.Entry<String, Long> entry : history.runningMillis.entrySet()) {
             if (entry.getValue() > longest) {
                 longest = entry.getValue();
-                blamed = entry.getKey();
+                responsibleNode = entry.getKey();
             }
         }
-        return blamed;
+        return responsibleNode;
     }
 
-    /** Whether this node is to blame for the task's being overdue on it. */
+    /** Returns whether the given node is responsible for the task being overdue there. */
     boolean isNodeResponsible(String task, String nodeId) {
-        OverdueHistory known = histories.get(task);
-        return known == null || known.responsibleNode.equals(nodeId);
+        OverdueHistory history = histories.get(task);
+        return history == null || history.responsibleNode.equals(nodeId);
     }
 
-    /** The tasks that are to blame themselves, as far as remembered. */
+    /** Returns the tasks that were overdue on several nodes within the retention time. */
     List<SickTask> sickTasks() {
         return histories.values().stream()
-                .map(known -> known.sick)
+                .map(history -> history.sick)
                 .filter(Objects::nonNull)
                 .toList();
     }

@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A task that was overdue on several nodes, so that it is to blame and not they.
+ * A task that was overdue on several nodes, so the cause is the task and not the nodes.
  *
- * @param task name of the task
- * @param nodes ids of the nodes, in the order in which they were found
- * @param since when it was found out, by this node's clock
+ * @param task the name of the task
+ * @param nodes the ids of the nodes, in order of detection
+ * @param since when the task was found to be sick, by this node's clock
  */
 public record SickTask(String task, List<String> nodes, Instant since) {
 

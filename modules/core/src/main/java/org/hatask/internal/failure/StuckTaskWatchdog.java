@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the attempts that ignore the interrupt at their timeout. After 5 seconds such an attempt is overdue, and the heartbeat
- * reports it. After 10 seconds the attempt is stuck and this node is suspect: the node refuses new work and gives up its mastership
- * until the attempt has ended. A node that no other node can replace continues to work.
+ * Detects attempts that ignore the interrupt at their timeout. After 5 seconds such an attempt is overdue and is reported in
+ * heartbeats. After 10 seconds the attempt is stuck and this node is suspect: the node refuses new work and gives up its mastership
+ * until the attempt has finished. A node that no other node can replace continues to work.
  *
- * <p>{@link #tick} is called by one timer, whose thread owns everything here; the rest reads a snapshot.
+ * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
  */
 public final class StuckTaskWatchdog {
 
@@ -38,9 +38,11 @@ public final class StuckTaskWatchdog {
     private volatile WatchdogStatus state = WatchdogStatus.HEALTHY;
 
     /**
-     * @param suspect why this node is suspect, or null
-     * @param overdue what is overdue on it
-     * @param stuck how many of these still run after their time of grace, although they were interrupted
+     * A snapshot of the overdue tasks on this node.
+     *
+     * @param suspect the reason why this node is suspect, or null
+     * @param overdue the overdue tasks
+     * @param stuck the number of overdue tasks that are stuck
      */
     public record WatchdogStatus(@Nullable String suspect, List<OverdueTask> overdue, int stuck) {
 
@@ -52,30 +54,33 @@ public final class StuckTaskWatchdog {
     }
 
     /**
-     * @param nodeId id of this node
-     * @param blamed whether a task's being overdue on a node is the fault of the node
-     * @param replaceable whether other nodes can do the work of this one
-     * @param standAside leaves the mastership to another node, with the cause; null when it need not any more; must not block
+     * Creates a watchdog.
+     *
+     * @param nodeId returns the id of this node
+     * @param nodeResponsible tests, for a task name and a node id, whether the node is responsible for the task being overdue
+     * @param replaceable tests whether other nodes can do the work of this node
+     * @param yieldMastership called with a cause to leave the mastership to another node, and with null to become a candidate again;
+     *     must not block
      */
     public StuckTaskWatchdog(
             TaskExecutor executor,
             Supplier<String> nodeId,
-            BiPredicate<String, String> blamed,
+            BiPredicate<String, String> nodeResponsible,
             BooleanSupplier replaceable,
-            Consumer<@Nullable String> standAside) {
+            Consumer<@Nullable String> yieldMastership) {
         this.executor = executor;
         this.nodeId = nodeId;
-        this.nodeResponsible = blamed;
+        this.nodeResponsible = nodeResponsible;
         this.replaceable = replaceable;
-        this.yieldMastership = standAside;
+        this.yieldMastership = yieldMastership;
     }
 
-    /** How this node is. */
+    /** Returns the result of the last check. */
     public WatchdogStatus state() {
         return state;
     }
 
-    /** Looks at what runs. Called by one timer, a few times a second. */
+    /** Checks the running attempts. Called by the health timer several times a second. */
     public void tick() {
         List<Overrun> overruns = executor.overruns(OVERDUE_AFTER);
         WatchdogStatus before = state;
@@ -99,12 +104,12 @@ public final class StuckTaskWatchdog {
             stuck++;
             if (suspect == null && nodeResponsible.test(attempt.task().name(), self)) {
                 suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
-                        + ") has not ended after its timeout of "
+                        + ") has not finished after its timeout of "
                         + attempt.task().timeoutText() + ", although it was interrupted";
             }
         }
         if (suspect != null && before.suspect() != null) {
-            // The first reason stays, whatever else gets stuck.
+            // Keep the first reason, even if further tasks get stuck.
             suspect = before.suspect();
         }
         state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(suspect, overdue, stuck);
@@ -116,21 +121,21 @@ public final class StuckTaskWatchdog {
             executor.setSuspect(null);
             stopYielding();
             if (before != null) {
-                log.info("Node {} takes tasks again: what was stuck on it has ended", nodeId.get());
+                log.info("Node {} accepts tasks again, because its stuck tasks have finished", nodeId.get());
             }
             return;
         }
-        boolean resting = replaceable.getAsBoolean();
-        executor.setSuspect(resting ? suspect : null);
+        boolean refusing = replaceable.getAsBoolean();
+        executor.setSuspect(refusing ? suspect : null);
         if (before == null) {
             log.info(
                     "Node {} is suspect and {}: {}",
                     nodeId.get(),
-                    resting ? "takes no tasks" : "takes tasks all the same, as no other node can",
+                    refusing ? "accepts no tasks" : "still accepts tasks, because no other node can replace it",
                     suspect);
         }
-        if (!resting) {
-            // Were all others suspect as well, all would leave the mastership to each other.
+        if (!refusing) {
+            // Stay a candidate. If all nodes were suspect and all yielded, the cluster would have no master.
             stopYielding();
         } else if (!yielding) {
             yielding = true;

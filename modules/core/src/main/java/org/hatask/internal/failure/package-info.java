@@ -1,4 +1,7 @@
-/** Who is fit for work: judges nodes by what becomes of calls to them and by what they say of themselves. */
+/**
+ * Detects slow, stuck and unreachable nodes from the outcomes of calls and from heartbeats, and keeps calls away from those nodes.
+ * {@link org.hatask.internal.failure.NodeHealth} is the entry point, and {@code docs/failure-detection.md} describes the rules.
+ */
 @NullMarked
 package org.hatask.internal.failure;
 

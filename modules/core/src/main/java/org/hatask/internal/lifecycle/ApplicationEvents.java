@@ -6,14 +6,15 @@ import java.util.function.BooleanSupplier;
 import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
 
 /**
- * Publishes events to the application, in order and on a thread of their own: a listener that hangs holds up other events and
- * nothing else, and one that fails not even those. Both are shown to operators.
+ * Publishes events to the application in order, on a dedicated thread. A listener that hangs delays only later events, and a listener
+ * that throws delays nothing. Both cases are reported to operators. Thread-safe.
  */
 final class ApplicationEvents implements AutoCloseable {
 
@@ -26,27 +27,24 @@ final class ApplicationEvents implements AutoCloseable {
     private final CoordinationProblems problems;
     private final ThreadPoolExecutor thread;
 
-    /** What a listener of the application has in its hands now. */
+    /** The event that the application's listeners are handling now, or null. */
     private volatile @Nullable Object current;
 
-    /**
-     * @param loop looks after a while whether a listener hangs
-     */
+    /** Creates a publisher that schedules its checks for hanging listeners on {@code loop}. */
     ApplicationEvents(ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
         this.thread = DaemonThreads.newSerialExecutor("ha-application-events-");
-        thread.setRejectedExecutionHandler((task, closed) -> log.trace("dropped after close"));
+        thread.setRejectedExecutionHandler(
+                (task, closed) -> log.trace("Dropped an application event, because the publisher is closed"));
     }
 
     void publish(Object event) {
         publish(event, () -> true);
     }
 
-    /**
-     * @param stillTrue asked when its turn comes: what is over by then is not told
-     */
+    /** Queues an event. {@code stillTrue} is evaluated just before delivery, and the event is dropped if the result is false. */
     void publish(Object event, BooleanSupplier stillTrue) {
         thread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
@@ -64,24 +62,25 @@ final class ApplicationEvents implements AutoCloseable {
             problems.clear(PROBLEM);
         } catch (RuntimeException | Error e) {
             current = null;
-            log.error("A listener of the application failed on {}", event, e);
-            problems.show(PROBLEM, "a listener of the application failed on " + event + ": " + e);
+            log.error("An application event listener failed on {}; later events are still delivered", event, e);
+            problems.show(PROBLEM, "an application event listener failed on " + event + ": " + e);
         }
     }
 
     private void warnIfStillRunning(Object event) {
         if (current == event) {
-            String text = "a listener of the application is still busy with " + event + " after "
-                    + SLOW_LISTENER_THRESHOLD.toSeconds() + " s, and later events wait for it";
+            String text = "an application event listener is still handling " + event + " after "
+                    + Durations.format(SLOW_LISTENER_THRESHOLD)
+                    + "; later events are delayed until the listener returns";
             problems.show(PROBLEM, text);
             log.warn("{}", text);
             if (current != event) {
-                problems.clear(PROBLEM); // Just now.
+                problems.clear(PROBLEM); // The listener has just returned.
             }
         }
     }
 
-    /** What was published before is still told. */
+    /** Rejects new events. Queued events are still delivered. */
     @Override
     public void close() {
         thread.shutdown();

@@ -31,8 +31,8 @@ import org.slf4j.event.Level;
 import org.springframework.context.ApplicationEventPublisher;
 
 /**
- * Tells the application and the log what changes in the cluster. Called on the one thread that notifies, so events are
- * published in order; a listener that hangs or fails keeps nothing of the engine from going on.
+ * Logs changes in the cluster and publishes them as application events. Events are delivered in order on a separate thread, so an
+ * application listener that hangs or fails cannot block the engine.
  */
 public final class ClusterEvents
         implements ClusterListener, MastershipListener, GroupRole.PartitionOwnershipListener, AutoCloseable {
@@ -44,17 +44,19 @@ public final class ClusterEvents
     private final String clusterName;
     private final ApplicationEvents application;
 
-    /** The mastership of this node, or null; another object each time that it is gained. */
+    /** A new object for each promotion of this node, or null while this node is not master. */
     private volatile @Nullable GainedEventDelivery mastership;
 
     private static final class GainedEventDelivery {
-        /** Whether the application was told. Belongs to the thread of its events. */
+        /** Whether the application received the {@link MasterGainedEvent}. Owned by the event thread. */
         private boolean delivered;
     }
 
     /**
-     * @param loop of the node
-     * @param problems where operators see listeners that hang or fail
+     * Creates the publisher.
+     *
+     * @param loop the coordination loop of this node
+     * @param problems reports hanging and failing listeners to operators
      */
     public ClusterEvents(
             String clusterName, ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
@@ -89,14 +91,14 @@ public final class ClusterEvents
             publish(new MasterElectedEvent(master.nodeId(), master.epoch(), master.since(), master.cause()));
         } else if (master == null && before.master() != null) {
             log.info(
-                    "Cluster '{}' has no master since {} of epoch {} is gone",
+                    "Cluster '{}' has no master; the last master was {} in epoch {}",
                     clusterName,
                     before.master().nodeId(),
                     before.master().epoch());
         }
     }
 
-    /** The processes of {@code nodes} that are not among {@code others}. */
+    /** Returns the incarnations in {@code nodes} that are not in {@code others}. */
     private static List<Node> missing(List<Node> nodes, List<Node> others) {
         return nodes.stream()
                 .filter(node -> others.stream().noneMatch(node::isSameProcessAs))
@@ -109,7 +111,8 @@ public final class ClusterEvents
         GainedEventDelivery gained = new GainedEventDelivery();
         mastership = gained;
         application.publish(new MasterGainedEvent(epoch), () -> {
-            gained.delivered = mastership == gained; // Else its end would be waited for by whatever it starts.
+            gained.delivered =
+                    mastership == gained; // Skip a stale event, which would only start work that must stop again.
             return gained.delivered;
         });
     }
@@ -144,16 +147,16 @@ public final class ClusterEvents
         return Collections.unmodifiableMap(byName);
     }
 
-    /** Such as "accounts/3, accounts/8, imports/0"; or how many they are. */
+    /** Lists the partitions, as in "accounts/3, accounts/8, imports/0", or returns their number if there are many. */
     private static String describe(Set<Partition> partitions) {
         return partitions.size() > MAX_LISTED_PARTITIONS
                 ? partitions.size() + " partitions"
                 : partitions.stream().map(Partition::toString).sorted().collect(Collectors.joining(", "));
     }
 
-    /** This node, with its view of the cluster, thinks otherwise of a node than before. */
+    /** Logs and publishes a change in the health of a node, as observed by this node. */
     public void healthChanged(ClusterView view, Node node, NodeCondition before, NodeCondition after) {
-        String reason = after.reason() == null ? "it is well" : after.reason();
+        String reason = after.reason() == null ? "the node is healthy" : after.reason();
         log.atLevel(isUnhealthy(after.status()) && !isUnhealthy(before.status()) ? Level.WARN : Level.INFO)
                 .log(
                         "Node {} of cluster '{}' is {} (was {}): {}",
@@ -173,29 +176,31 @@ public final class ClusterEvents
         };
     }
 
-    /** So many nodes look sick that none is left out any more, or that is over. */
+    /** Logs the start or the end of panic, the state in which so many nodes look sick that none is ejected. */
     public void panicChanged(boolean panic, int sick, int living) {
         if (panic) {
             log.warn(
-                    "{} of {} nodes of cluster '{}' look sick to this node: it distrusts its judgement and uses them all",
+                    "{} of {} nodes of cluster '{}' look sick to this node. The cause may be a shared dependency or this node,"
+                            + " so no node is ejected (panic mode)",
                     sick,
                     living,
                     clusterName);
         } else {
-            log.info("This node trusts its judgement of the nodes of cluster '{}' again", clusterName);
+            log.info("Panic mode has ended in cluster '{}'; this node ejects sick nodes again", clusterName);
         }
     }
 
-    /** A task is overdue wherever it runs. */
+    /** Logs that a task is overdue on several nodes. */
     public void sickTaskDetected(SickTask task) {
         log.warn(
-                "Task {} is overdue on nodes {} of cluster '{}': the task is to blame, no further node is left out for it",
+                "Task {} is overdue on nodes {} of cluster '{}'. The task is the likely cause, so no further node is "
+                        + "ejected because of this task",
                 task.task(),
                 task.nodes(),
                 clusterName);
     }
 
-    /** For what the log knows already. */
+    /** Publishes an event without logging the event. */
     public void publish(Object event) {
         application.publish(event);
     }

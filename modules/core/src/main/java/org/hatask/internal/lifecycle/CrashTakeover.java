@@ -23,20 +23,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that the process of another node has died, without waiting for the end of its session. Every node keeps a link to the master
- * of the cluster and to a few other members, and the master keeps links to the masters of groups. A link closes when its process dies. If a
- * new connection is then refused, a master is deposed, and any member is reported to {@link CrashWitnesses}.
+ * Detects that the process of another node has died, without waiting for its session to expire. Every node keeps a link to the master
+ * of the cluster and to a few other members, and the master keeps links to the masters of groups. A link closes when the peer's process
+ * dies. If a new connection is then refused, a master is deposed, and any member is reported to {@link CrashWitnesses}.
  *
- * <p>A paused, overloaded or cut-off process refuses nothing. A refusal at an address that this node has never reached is ignored,
- * because the address may be wrong.
+ * <p>A paused, overloaded or disconnected process does not refuse connections. A refusal at an address that this node has never reached
+ * is ignored, because the address may be wrong.
  *
- * <p>Called on the threads that deliver the changes. The monitor guards the state and the order of the attended nodes.
+ * <p>Called on the threads that deliver the changes. The monitor guards the state and orders the updates of the watched nodes.
  */
 public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     private static final Logger log = LoggerFactory.getLogger(CrashTakeover.class);
 
-    /** All of a cluster of three; in a large one the links stay few. */
+    /** How many likely successors of the master each node watches. Two cover a cluster of three, and keep the links few in a large one. */
     private static final int SUCCESSORS = 2;
 
     /** How many members each node watches. Two witnesses remain if one of the three dies together with the watched node. */
@@ -49,24 +49,22 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     private final WatchRegistrar links;
     private final Predicate<Node> linked;
 
-    /** By incarnation: the attended processes that were reached. */
+    /** The incarnations of the watched nodes that this node has reached. */
     private final Set<String> reached = new HashSet<>();
 
-    /** Those of which the log says that they cannot be reached. */
+    /** The incarnations for which no further warning about a wrong address is logged. */
     private final Set<String> warned = new HashSet<>();
 
-    /** Who was last the master of the cluster; its member record may go before its own. */
+    /** The last known master of the cluster. The member record of a master may be removed before the master record. */
     private @Nullable Node master;
 
-    /** What it needs of the links: see {@link LinkTransport#watch}. */
+    /** Sets the watched nodes. Abstracts {@link LinkTransport#watch} for tests. */
     @FunctionalInterface
     public interface WatchRegistrar {
-        void watch(Collection<Node> targets, LinkTransport.PeerWatcher attendant);
+        void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher);
     }
 
-    /**
-     * @param groups told on the master of the cluster that the process of a master of groups is gone
-     */
+    /** Starts watching. On the master of the cluster, {@code groups} is called with each master of a group whose process has died. */
     public CrashTakeover(
             ClusterState cluster,
             MasterElection election,
@@ -78,8 +76,10 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     }
 
     /**
-     * @param neighbours called with a watched member and whether it refused a connection
-     * @param linked whether this node has opened a link to that one, which still stands
+     * Starts watching, with replaceable access to the links.
+     *
+     * @param neighbours called with a watched member and whether that member refused a connection
+     * @param linked tests whether this node has an open outgoing link to a node
      */
     public CrashTakeover(
             ClusterState cluster,
@@ -110,7 +110,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         links.watch(targets, this);
     }
 
-    /** Who will probably lead next: to open a link only then would take as long as the election, and calls wait for both. */
+    /** Returns the likely next masters. Opening a link only after the election would about double the time that calls wait. */
     private static Stream<Node> successors(ClusterView view) {
         return view.members().stream()
                 .filter(node -> node.mayLead() && node.acceptsLinks() && !view.isMaster(node))
@@ -151,35 +151,35 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     @Override
     public void onConnectionRefused(Node target) {
-        boolean known;
+        boolean wasReached;
         synchronized (this) {
             if (reached.contains(target.incarnation())
                     && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
                 neighbours.accept(target, true);
             }
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
-                reached.remove(target.incarnation()); // Should it be elected after this, it lives.
+                reached.remove(target.incarnation()); // If the node is elected later, the node must be alive.
                 return;
             }
-            known = reached.contains(target.incarnation());
-            if (!known && !warned.add(target.incarnation())) {
+            wasReached = reached.contains(target.incarnation());
+            if (!wasReached && !warned.add(target.incarnation())) {
                 return;
             }
         }
         ClusterView view = cluster.view();
         Master current = view.master();
-        if (!known) {
+        if (!wasReached) {
             log.warn(
-                    "Master {} refuses connections at the address that it announces, and was never reached there: its tasks fail"
-                            + " here. Is {} its address, as seen from this machine? Else set ha.node.host there",
+                    "Master {} refuses connections at its advertised address {} and was never reached there. Calls from this "
+                            + "node to the master fail. If the address is wrong for this machine, set ha.node.host on the master",
                     target.id(),
                     target.uri());
         } else if (current != null && current.is(target)) {
             election.reportMasterDead(current);
         } else if (current != null && current.is(view.self())) {
             synchronized (this) {
-                reached.remove(target.incarnation()); // Should it live, it is not deposed again and again.
-                warned.add(target.incarnation()); // Its address was right.
+                reached.remove(target.incarnation()); // Avoid deposing the node repeatedly if the node is alive.
+                warned.add(target.incarnation()); // The address was correct, so do not warn.
             }
             groups.accept(target);
         }

@@ -11,8 +11,8 @@ import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 
 /**
- * What follows for tasks when this node becomes master of parts of groups, and is it no more. Whether a task may begin the executor asks
- * the mastership itself.
+ * Stops or drains the master tasks of a partition when this node loses or hands over the partition, and reports changes of ownership.
+ * Admission is not handled here, because the executor checks the mastership before starting a task.
  */
 public final class GroupRole implements GroupListener {
 
@@ -21,27 +21,29 @@ public final class GroupRole implements GroupListener {
     private final ClusterState cluster;
     private final Drains.DrainLimits limits;
 
-    /** Told when it has happened. */
+    /** Receives changes in the partitions that this node owns. */
     public interface PartitionOwnershipListener {
 
-        /** This node became master of these, in these epochs. */
+        /** Reports that this node has become master of the partitions, each in the given epoch. */
         void onPartitionsGained(Map<Partition, Long> epochs, String cause);
 
-        /** It is not any more. */
+        /** Reports that this node is no longer master of the partitions. */
         void onPartitionsLost(Map<Partition, Long> epochs, String cause);
     }
 
     /**
-     * @param executor looked up late, as it knows the mastership
-     * @param audience told of what was gained and lost
+     * Creates the role.
+     *
+     * @param executor resolved lazily, because the executor itself depends on the mastership
+     * @param listener notified of gained and lost partitions
      */
     public GroupRole(
             Supplier<TaskExecutor> executor,
-            PartitionOwnershipListener audience,
+            PartitionOwnershipListener listener,
             ClusterState cluster,
             Drains.DrainLimits limits) {
         this.executor = executor;
-        this.listener = audience;
+        this.listener = listener;
         this.cluster = cluster;
         this.limits = limits;
     }

@@ -17,7 +17,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.BalanceSettings;
 import org.jspecify.annotations.Nullable;
 
-/** The bean that users inject: the newest view, in their words. */
+/** The {@link HaCluster} bean that applications inject. Translates the latest cluster view into the public API types. Thread-safe. */
 public final class LocalCluster implements HaCluster {
 
     private final String name;
@@ -25,7 +25,7 @@ public final class LocalCluster implements HaCluster {
     private final Mastership mastership;
     private final boolean hasGroups;
 
-    /** @param hasGroups false where the cluster's master executes the tasks of all groups */
+    /** Creates the bean. If {@code hasGroups} is false, the master of the cluster executes the tasks of all groups. */
     public LocalCluster(String name, ClusterState cluster, Mastership mastership, boolean hasGroups) {
         this.name = name;
         this.cluster = cluster;
@@ -74,12 +74,12 @@ public final class LocalCluster implements HaCluster {
     public List<HaPartition> partitions(String group) {
         Assignment now = cluster.view().assignment();
         List<Assignment.PartitionState> states = now.groups().getOrDefault(group, List.of());
-        List<HaPartition> led = new ArrayList<>();
+        List<HaPartition> owned = new ArrayList<>();
         for (int number = 0; number < states.size(); number++) {
             Assignment.PartitionState state = states.get(number);
             Assignment.EpochChange change = now.changes().get(state.epoch());
             if (state.master() != null && change != null) {
-                led.add(new HaPartition(
+                owned.add(new HaPartition(
                         new Partition(group, number).toString(),
                         state.master().nodeId(),
                         state.epoch(),
@@ -87,7 +87,7 @@ public final class LocalCluster implements HaCluster {
                         change.cause()));
             }
         }
-        return List.copyOf(led);
+        return List.copyOf(owned);
     }
 
     private Partition partition(String group, @Nullable Object key) {

@@ -15,17 +15,18 @@ import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What follows from winning and losing the mastership on this node: first the duties are taken up, then tasks of the master are
- * admitted, then the application hears of it; and the other way round.
+ * Carries out the promotion and demotion of this node. A promotion starts the {@link MasterDuties}, then admits master tasks, and then
+ * notifies the application. A demotion stops master tasks, then stops the duties, and then notifies the application.
  *
- * <p>The election tells it on its own thread, where only flags are set; the duties, which may take long, have a thread of
- * their own ({@code duties}), on which one follows the other. Between two of its steps the node may lose the mastership again:
- * admission asks the lease itself, so that nothing can begin by mistake.
+ * <p>The election calls this class on the election's thread, where only flags are set. The duties may be slow, so they run one after
+ * the other on the {@code duties} thread. The node can lose the mastership between any two steps. Admission therefore checks the lease
+ * itself, so that no master task starts by mistake.
  */
 public final class MasterRole implements MastershipListener, Supervised {
 
@@ -37,52 +38,52 @@ public final class MasterRole implements MastershipListener, Supervised {
     private final Drains.DrainLimits limits;
     private final FirstError errors = new FirstError("a promotion or demotion of this node");
 
-    /** Belongs to the thread of the duties. */
+    /** The period whose duties are running, or null. Owned by the duties thread. */
     private @Nullable MastershipPeriod promotedPeriod;
 
-    /** Set by the election. */
+    /** The latest period. Written by the election's thread. */
     private volatile @Nullable MastershipPeriod current;
 
     private volatile boolean active;
 
-    /** One time of being master: the same epoch can be gained more than once. Its monitor guards what is in it. */
+    /** One uninterrupted period as master. The same epoch can have several periods. The monitor guards the state of the period. */
     private static final class MastershipPeriod {
 
         private final long epoch;
-        private boolean over;
+        private boolean ended;
         private @Nullable Thread promotingThread;
 
-        /** Whether the application was told; belongs to the thread of the duties. */
+        /** Whether the listener was notified of the promotion. Owned by the duties thread. */
         private boolean listenerNotified;
 
         MastershipPeriod(long epoch) {
             this.epoch = epoch;
         }
 
-        /** This thread takes the duties up; false when it is over already. */
+        /** Registers the current thread as the promoting thread. Returns false if the period has already ended. */
         synchronized boolean startPromotion() {
-            if (!over) {
+            if (!ended) {
                 promotingThread = Thread.currentThread();
             }
-            return !over;
+            return !ended;
         }
 
-        /** This thread has taken them up, or failed; whether it is over. Takes back an interrupt that came from here. */
+        /** Unregisters the promoting thread and returns whether the period has ended. Clears an interrupt from {@link #markEnded}. */
         synchronized boolean finishPromotion() {
             promotingThread = null;
-            if (over) {
+            if (ended) {
                 Thread.interrupted();
             }
-            return over;
+            return ended;
         }
 
         synchronized boolean hasEnded() {
-            return over;
+            return ended;
         }
 
-        /** It is over: what is being taken up need not be brought to its end. */
-        synchronized void over() {
-            over = true;
+        /** Ends the period and interrupts a promotion that is in progress. */
+        synchronized void markEnded() {
+            ended = true;
             if (promotingThread != null) {
                 promotingThread.interrupt();
             }
@@ -90,28 +91,30 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     /**
-     * What it needs of the engine, looked up late: the executor knows the mastership and is told of its end.
+     * The components that this role uses. They are resolved lazily, because the executor itself depends on the mastership.
      *
      * @param executor executes tasks
-     * @param election gives back what cannot be filled
-     * @param operations notes what was brought about
-     * @param duties what else a master does
+     * @param election releases the mastership if the promotion fails
+     * @param operations records the results of operator commands
+     * @param duties the additional work of a master
      */
     public record RoleCollaborators(
             TaskExecutor executor, MasterElection election, CommandHandler operations, MasterDuties duties) {}
 
     /**
-     * @param audience told when all is done, on the thread of the duties; of a hand-over when it begins, on the election's, and
-     *     not waited for then
-     * @param duties one thread
+     * Creates the role.
+     *
+     * @param listener notified on the duties thread after a promotion or demotion has completed. The start of a hand-over is reported
+     *     on the election's thread, and the hand-over does not wait for the listener's result
+     * @param duties an executor with a single thread
      */
     public MasterRole(
-            Supplier<RoleCollaborators> parts,
-            MastershipListener audience,
+            Supplier<RoleCollaborators> collaborators,
+            MastershipListener listener,
             Executor duties,
             Drains.DrainLimits limits) {
-        this.collaborators = parts;
-        this.listener = audience;
+        this.collaborators = collaborators;
+        this.listener = listener;
         this.duties = step -> duties.execute(() -> {
             try {
                 step.run();
@@ -128,31 +131,31 @@ public final class MasterRole implements MastershipListener, Supervised {
         return errors.check();
     }
 
-    /** Looks up what it needs now, and not while calls wait for a new master. */
+    /** Resolves the collaborators in advance, so that calls that wait for a new master are not delayed. */
     public void prepare() {
         collaborators.get();
     }
 
-    /** Whether this node has taken its mastership up, and has not lost it since. */
+    /** Returns whether the promotion has completed and this node is still master. */
     public boolean isActive() {
         return active;
     }
 
     @Override
     public void onGained(long epoch) {
-        MastershipPeriod gain = new MastershipPeriod(epoch);
-        current = gain;
+        MastershipPeriod period = new MastershipPeriod(epoch);
+        current = period;
         if (collaborators.get().duties() == MasterDuties.NONE) {
-            openAdmission(gain);
+            openAdmission(period);
         }
-        duties.execute(() -> promote(gain));
+        duties.execute(() -> promote(period));
     }
 
-    private void openAdmission(MastershipPeriod gain) {
-        collaborators.get().executor().masterAdmission().open(gain.epoch);
+    private void openAdmission(MastershipPeriod period) {
+        collaborators.get().executor().masterAdmission().open(period.epoch);
         active = true;
-        if (gain.hasEnded()) {
-            // In between: whoever came first, it ends closed.
+        if (period.hasEnded()) {
+            // The period ended concurrently. Admission must end up closed, whichever thread ran first.
             closeAdmission();
         }
     }
@@ -162,106 +165,109 @@ public final class MasterRole implements MastershipListener, Supervised {
         collaborators.get().executor().masterAdmission().close();
     }
 
-    private void promote(MastershipPeriod gain) {
-        if (!gain.startPromotion()) {
+    private void promote(MastershipPeriod period) {
+        if (!period.startPromotion()) {
             return;
         }
         RoleCollaborators engine = collaborators.get();
-        promotedPeriod = gain;
+        promotedPeriod = period;
         Throwable problem = null;
         try {
-            engine.duties().onPromoted(gain.epoch);
+            engine.duties().onPromoted(period.epoch);
         } catch (Exception | Error e) {
             promotedPeriod = null;
             problem = e;
         }
-        if (gain.finishPromotion()) {
-            return; // What follows its end stands in the queue already.
+        if (period.finishPromotion()) {
+            return; // The demotion is already queued.
         }
         if (problem != null) {
             String reason = String.valueOf(problem.getMessage());
             log.error(
-                    "This node cannot take up its mastership of epoch {} and gives it back: {}",
-                    gain.epoch,
+                    "Promotion of this node to master in epoch {} failed; releasing the mastership: {}",
+                    period.epoch,
                     reason,
                     problem);
             engine.operations().onPromotionFailed(reason);
-            engine.election().release(gain.epoch, "it could not take up its duties: " + reason);
+            engine.election().release(period.epoch, "its promotion failed: " + reason);
             return;
         }
         if (engine.duties() != MasterDuties.NONE) {
-            openAdmission(gain);
+            openAdmission(period);
         }
-        engine.operations().onPromoted(gain.epoch);
-        gain.listenerNotified = true;
-        listener.onGained(gain.epoch);
+        engine.operations().onPromoted(period.epoch);
+        period.listenerNotified = true;
+        listener.onGained(period.epoch);
     }
 
     @Override
     public void onLost(long epoch, String cause) {
-        MastershipPeriod gain = endCurrentPeriod();
+        MastershipPeriod period = endCurrentPeriod();
         collaborators.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
         duties.execute(() -> {
-            demote(gain);
+            demote(period);
             collaborators.get().operations().onDemoted();
-            if (gain != null && gain.listenerNotified) {
-                gain.listenerNotified = false;
+            if (period != null && period.listenerNotified) {
+                period.listenerNotified = false;
                 listener.onLost(epoch, cause);
             }
         });
     }
 
     private @Nullable MastershipPeriod endCurrentPeriod() {
-        MastershipPeriod gain = current;
-        if (gain != null) {
-            gain.over();
+        MastershipPeriod period = current;
+        if (period != null) {
+            period.markEnded();
         }
         closeAdmission();
-        return gain;
+        return period;
     }
 
-    private void demote(@Nullable MastershipPeriod gain) {
-        if (gain == null || promotedPeriod != gain) {
+    private void demote(@Nullable MastershipPeriod period) {
+        if (period == null || promotedPeriod != period) {
             return;
         }
         promotedPeriod = null;
         try {
-            collaborators.get().duties().onDemoted(gain.epoch);
+            collaborators.get().duties().onDemoted(period.epoch);
         } catch (RuntimeException e) {
-            log.error("Laying down the mastership of epoch {} failed; going on", gain.epoch, e);
+            log.error("Failed to stop the master's duties of epoch {}; the demotion continues", period.epoch, e);
         }
     }
 
     @Override
     public CompletableFuture<?> onHandOver(long epoch, String cause) {
         // Admission stays open: the drain decides which calls are still served.
-        MastershipPeriod gain = current;
-        if (gain != null) {
-            gain.over();
+        MastershipPeriod period = current;
+        if (period != null) {
+            period.markEnded();
         }
         active = false;
         listener.onHandOver(epoch, cause);
-        CompletableFuture<Void> laidDown = collaborators
+        CompletableFuture<Void> demoted = collaborators
                 .get()
                 .executor()
                 .drains()
                 .handOver(Partition.CLUSTER, epoch, limits)
-                .thenRunAsync(() -> demote(gain), duties);
-        laidDown.whenComplete((done, error) -> errors.report(error));
-        logIfDemotionHangs(laidDown, epoch);
-        return laidDown;
+                .thenRunAsync(() -> demote(period), duties);
+        demoted.whenComplete((done, error) -> errors.report(error));
+        logIfDemotionHangs(demoted, epoch);
+        return demoted;
     }
 
-    /** Two nodes with the beans of a primary would be worse than none: the hand-over waits, and says so. */
-    private void logIfDemotionHangs(CompletableFuture<Void> laidDown, long epoch) {
-        Duration late = limits.total().multipliedBy(2);
-        laidDown.copy().orTimeout(late.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
+    /**
+     * Logs an error if the demotion takes too long. The hand-over keeps waiting, because two nodes that both run the master's beans
+     * would be worse than none.
+     */
+    private void logIfDemotionHangs(CompletableFuture<Void> demoted, long epoch) {
+        Duration limit = limits.total().multipliedBy(2);
+        demoted.copy().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
             if (error instanceof TimeoutException) {
                 log.error(
-                        "The duties of the master of epoch {} are still being laid down after {}s, and the mastership"
-                                + " is not handed over before: a bean does not stop. To end it, end this process",
+                        "The demotion of the master of epoch {} has not finished after {}, because a bean does not stop. The "
+                                + "hand-over waits for the demotion. To force the hand-over, terminate this process",
                         epoch,
-                        late.toSeconds());
+                        Durations.format(limit));
             }
         });
     }

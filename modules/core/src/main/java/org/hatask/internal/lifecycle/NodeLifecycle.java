@@ -24,15 +24,16 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.text.Durations;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * How this node joins the cluster and leaves it. Started last, when the web server answers already, and stopped first, while
- * it still answers: the phase lies above that of Spring Boot's graceful shutdown.
+ * Joins the cluster at startup and leaves the cluster at shutdown. This bean starts last and stops first, so the web server is running
+ * during both steps.
  *
- * <p>The order of the steps makes an orderly stop invisible to callers. The member record first shows {@code DRAINING}, which keeps new
+ * <p>The order of the steps hides a graceful shutdown from callers. The member record first shows {@code DRAINING}, which keeps new
  * work away. The running tasks then finish, and each mastership is handed over after its own tasks; see {@link Drains}. The record is
  * removed last, because other nodes take over the tasks of a node that is not a member. All steps share one deadline.
  */
@@ -43,13 +44,13 @@ public final class NodeLifecycle implements SmartLifecycle {
     /** The time after the drain for releasing the masterships and the unfinished tasks. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
-    /** The time that removing the member record gets even after the deadline. */
+    /** The extra time for removing the member record, granted even after the deadline. */
     private static final Duration MIN_LEAVE_TIMEOUT = Duration.ofMillis(500);
 
     /** The time in which nodes that stop together see each other's state. */
     private static final Duration RESIGNATION_DELAY = Duration.ofSeconds(1);
 
-    /** The limit of that time while the cluster has no master. */
+    /** The upper limit of the resignation delay while the cluster has no master. */
     private static final Duration MAX_RESIGNATION_DELAY = Duration.ofSeconds(3);
 
     private final String clusterName;
@@ -70,11 +71,13 @@ public final class NodeLifecycle implements SmartLifecycle {
     private volatile boolean running;
 
     /**
-     * @param self describes this node; asked at the start, when the port is known
-     * @param admission waits until this node may join, and fails the startup if it may not
+     * Creates the lifecycle.
+     *
+     * @param self describes this node; called at startup, when the port is known
+     * @param admission waits until this node may join, and fails the startup if joining is not allowed
      * @param awaitCalls blocks until the calls that this node has made have finished, at most for the given time
-     * @param runsElsewhere whether another node is up and can execute a task
-     * @param operated whether the operator alone decides who is master
+     * @param runsElsewhere tests whether another node is up and can execute a task
+     * @param manualElection whether only an operator chooses the master
      */
     public NodeLifecycle(
             String clusterName,
@@ -90,7 +93,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             Consumer<Duration> awaitCalls,
             Predicate<TaskDefinition> runsElsewhere,
             Drains.DrainLimits limits,
-            boolean operated) {
+            boolean manualElection) {
         this.clusterName = clusterName;
         this.cluster = cluster;
         this.self = self;
@@ -104,16 +107,16 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.awaitCalls = awaitCalls;
         this.runsElsewhere = runsElsewhere;
         this.limits = limits;
-        this.manualElection = operated;
+        this.manualElection = manualElection;
     }
 
     /**
-     * Sets what else has to end before this node is no member any more: others then take from it what it still has.
+     * Sets a step that runs before this node leaves the cluster, after which other nodes take over this node's remaining tasks.
      *
-     * @param end called at the stop, when the tasks have ended or their time is over; must not take long
+     * @param step called at shutdown after the tasks have finished or the drain has timed out; must return quickly
      */
-    public void setBeforeLeaving(Runnable end) {
-        beforeLeaving = end;
+    public void setBeforeLeaving(Runnable step) {
+        beforeLeaving = step;
     }
 
     @Override
@@ -133,11 +136,12 @@ public final class NodeLifecycle implements SmartLifecycle {
     public void stop() {
         Node node = cluster.view().self().withState(NodeState.DRAINING);
         long start = System.nanoTime();
-        log.info("Node {} drains: {} tasks run", node.id(), executor.inFlight());
+        log.info("Node {} is draining; {} tasks are still in flight", node.id(), executor.inFlight());
         long drainEnd = start + limits.timeout().toNanos();
         long end = start + limits.total().plus(RELEASE_TIMEOUT).toNanos();
 
-        // Before the state changes, which starts the hand-overs: they share the deadline of the shutdown.
+        // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
+        // deadline.
         CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new OtherMembers());
         cluster.setSelf(node);
         membership.publishSelf();
@@ -157,16 +161,16 @@ public final class NodeLifecycle implements SmartLifecycle {
         await(inBackground(membership::leave), until(end).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
-                "Node {} has left cluster '{}': mastership handed over after {} ms, drained after {} ms",
+                "Node {} has left cluster '{}': mastership handed over after {}, drained after {}",
                 node.id(),
                 clusterName,
-                (handedOver - start) / 1_000_000,
-                (System.nanoTime() - start) / 1_000_000);
+                Durations.format(Duration.ofMillis((handedOver - start) / 1_000_000)),
+                Durations.format(Duration.ofMillis((System.nanoTime() - start) / 1_000_000)));
     }
 
     /**
-     * Delays the resignation, which is final. Nodes that stop together take each other for successors at first. Until they resign, they
-     * accept the masterships that the running tasks still need. Hand-overs to a node that is up do not wait for this.
+     * Delays the resignation, which is final. Nodes that stop together at first regard each other as successors. Until they resign,
+     * they accept the masterships that the running tasks still need. Hand-overs to a node that is up are not delayed.
      */
     private void delayResignation(long drainEnd) {
         long end = System.nanoTime()
@@ -245,7 +249,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         return running;
     }
 
-    /** Above {@code WebServerGracefulShutdownLifecycle}: the default phase is the highest. */
+    /** Returns the highest phase, which is above the phase of {@code WebServerGracefulShutdownLifecycle}. */
     @Override
     public int getPhase() {
         return SmartLifecycle.DEFAULT_PHASE;

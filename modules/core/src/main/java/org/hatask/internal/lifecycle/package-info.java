@@ -1,4 +1,7 @@
-/** How a node joins, drains and leaves. */
+/**
+ * Handles the life cycle of a node: joining the cluster, promotion and demotion, takeover after a crash, draining and leaving. Also
+ * publishes these changes to the application as events.
+ */
 @NullMarked
 package org.hatask.internal.lifecycle;
 

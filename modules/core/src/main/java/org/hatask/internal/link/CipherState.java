@@ -9,21 +9,22 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The CipherState of the Noise specification (5.1) with AES-GCM: encrypts or decrypts one direction. The nonce counts messages and
- * never travels, so one that is lost, repeated, reordered or of another direction does not decrypt. Not thread-safe, but may
- * move between threads.
+ * Encrypts or decrypts one direction of a link with AES-GCM. This is the CipherState of the Noise specification (section 5.1).
+ *
+ * <p>The nonce is a message counter and is never sent. Decryption therefore fails if a message was dropped, repeated, reordered or
+ * copied from the other direction. Not thread-safe, but may be passed between threads.
  */
 final class CipherState {
 
-    /** Bytes that a message grows by. */
+    /** The number of bytes that encryption adds to a message. */
     static final int TAG_LENGTH = 16;
 
-    /** Messages until the next key: 2^28 blocks at most, where TLS 1.3 allows 2^34 for AES-GCM (RFC 8446, 5.5). */
+    /** The number of messages after which the key changes. That is at most 2^28 blocks; TLS 1.3 allows 2^34 (RFC 8446, section 5.5). */
     static final int MESSAGES_PER_KEY = 1 << 16;
 
     private static final byte[] EMPTY = {};
 
-    /** The nonce that the specification keeps for a new key (4.2). */
+    /** The nonce that the specification reserves for deriving the next key (section 4.2). */
     private static final long REKEY_NONCE = -1;
 
     private final Cipher cipher;
@@ -35,24 +36,25 @@ final class CipherState {
         try {
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("AES-GCM is part of every Java platform", e);
+            throw new IllegalStateException(
+                    "AES-GCM is not available in this JVM; check the installed security providers", e);
         }
     }
 
-    /** From now on what is encrypted stays as it is, as the specification has it without a key: for a connection under TLS. */
+    /** Leaves all further messages unencrypted, as the specification defines for an empty key. Used on connections with TLS. */
     void disableEncryption() {
         key = null;
     }
 
-    /** Bytes that the next message grows by. */
+    /** Returns the number of bytes that encryption adds to the next message. */
     int overhead() {
         return key == null ? 0 : TAG_LENGTH;
     }
 
     /**
-     * Encrypts a message in its place.
+     * Encrypts a message in place.
      *
-     * @param message the plaintext, and behind it {@link #overhead()} bytes of room
+     * @param message the plaintext, followed by {@link #overhead()} spare bytes
      */
     void encrypt(byte[] message) {
         encrypt(EMPTY, message);
@@ -74,14 +76,14 @@ final class CipherState {
             cipher.doFinal(message, 0, message.length - TAG_LENGTH, message, 0);
             incrementNonce(current);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("AES-GCM does not encrypt", e);
+            throw new IllegalStateException("AES-GCM encryption failed", e);
         }
     }
 
     /**
-     * The plaintext of a message.
+     * Returns the plaintext of a message.
      *
-     * @throws GeneralSecurityException when it is not what the other side encrypted next
+     * @throws GeneralSecurityException if the message is not the next message that the peer encrypted
      */
     ByteBuffer decrypt(ByteBuffer message) throws GeneralSecurityException {
         return decryptWithAd(EMPTY, message);

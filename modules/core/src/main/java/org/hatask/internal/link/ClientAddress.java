@@ -7,11 +7,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a request comes from, as the container says. Behind a proxy that is a header's content, and so may be anything: only what
- * looks like an address is logged, and all the rest counts as one client.
+ * The remote address of a request, as reported by the web server. Behind a proxy the value comes from a header and cannot be trusted.
+ * Only valid IP addresses are therefore logged, and all other values count as one client.
  *
- * @param text for the log
- * @param group what counts as one client: an IPv4 address, or the first half of an IPv6 address, as whoever has one of these has them all
+ * @param text the address for log messages
+ * @param group the key that identifies one client: an IPv4 address, or the /64 prefix of an IPv6 address, because one client usually
+ *     controls a whole prefix
  */
 record ClientAddress(String text, String group) {
 
@@ -26,13 +27,13 @@ record ClientAddress(String text, String group) {
         if (IPV4.matcher(remote).matches()) {
             return new ClientAddress(remote, remote);
         }
-        var sixth = IPV6.matcher(remote);
-        if (!sixth.matches() || remote.indexOf(':') < 0) {
+        var ipv6 = IPV6.matcher(remote);
+        if (!ipv6.matches() || remote.indexOf(':') < 0) {
             return UNREADABLE;
         }
         try {
-            // With a colon and nothing but digits it is never looked up.
-            InetAddress address = InetAddress.getByName(sixth.group(1));
+            // A literal with a colon and hexadecimal digits never causes a DNS lookup.
+            InetAddress address = InetAddress.getByName(ipv6.group(1));
             byte[] bytes = address.getAddress();
             return bytes.length == 4
                     ? new ClientAddress(address.getHostAddress(), address.getHostAddress())

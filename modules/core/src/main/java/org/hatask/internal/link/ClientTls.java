@@ -5,12 +5,11 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this node opens links to addresses that begin with {@code https}: whose certificates it trusts and which one it shows.
- * The name or address in the URI must always be in the other's certificate.
+ * The TLS settings for links to {@code https} addresses. The peer's certificate must always contain the host of the URI.
  *
- * @param context null for that of the Java platform
- * @param protocols allowed versions of TLS, empty for those of the context
- * @param required whether links without TLS are not opened
+ * @param context the trusted certificates and the client certificate, or null for the JVM's default context
+ * @param protocols the allowed TLS versions, or empty for the versions of the context
+ * @param required whether this node refuses to open links without TLS
  */
 public record ClientTls(@Nullable SSLContext context, List<String> protocols, boolean required) {
 
@@ -18,7 +17,7 @@ public record ClientTls(@Nullable SSLContext context, List<String> protocols, bo
         protocols = List.copyOf(protocols);
     }
 
-    /** What the Java platform trusts, and no certificate of our own. */
+    /** Returns settings that use the JVM's default context and do not require TLS. */
     public static ClientTls platformDefault() {
         return new ClientTls(null, List.of(), false);
     }

@@ -4,30 +4,30 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The keys of the cluster: with the first one this node proves itself, and each is good enough as another node's proof.
+ * The cluster keys of this node. The node authenticates with the first key, and accepts any of the keys from other nodes.
  *
- * @param all not empty; the bytes are not changed by anybody
+ * @param all at least one key; callers must not modify the arrays
  */
 public record ClusterKeys(List<byte[]> all) {
 
     public ClusterKeys {
         if (all.isEmpty()) {
-            throw new IllegalArgumentException("a node needs the cluster's key");
+            throw new IllegalArgumentException("At least one cluster key is required; set ha.security.key");
         }
         all = List.copyOf(all);
     }
 
-    public static ClusterKeys of(byte[] own, byte[]... accepted) {
+    public static ClusterKeys of(byte[] primary, byte[]... accepted) {
         return new ClusterKeys(
-                Stream.concat(Stream.of(own), Stream.of(accepted)).toList());
+                Stream.concat(Stream.of(primary), Stream.of(accepted)).toList());
     }
 
-    /** With which this node proves itself. */
+    /** Returns the key with which this node authenticates. */
     byte[] primary() {
         return all.get(0);
     }
 
-    /** Never the keys themselves. */
+    /** Omits the keys, because they are secret. */
     @Override
     public String toString() {
         return "ClusterKeys[" + all.size() + " (hidden)]";

@@ -4,32 +4,32 @@ import java.net.ConnectException;
 import java.net.URI;
 import java.util.concurrent.ExecutionException;
 
-/** How a node opens connections to others. Thread-safe. */
+/** Opens connections to other nodes. Implementations are thread-safe. */
 interface Connector {
 
-    /** Makes what a first connection needs, which may take a while. */
+    /** Initializes the resources for the first connection in advance. May block. */
     void prepare();
 
     /**
-     * Opens a connection and joins it to our end; returns when it is open. To interrupt the thread ends the try.
+     * Opens a connection, attaches the endpoint, and blocks until the connection is open. An interrupt aborts the attempt.
      *
-     * @param uri where to
-     * @param tls for {@code wss}
+     * @param uri the WebSocket address of the peer
+     * @param tls the settings for a {@code wss} address
      * @param greeting the value of {@link Handshake#HEADER}
-     * @param end what the connection is to be joined to
-     * @throws ExecutionException why there is none, with a cause that {@link DialError} understands
-     * @throws ConnectException the same, where nobody listens
+     * @param endpoint receives the events of the connection
+     * @throws ExecutionException if connecting fails; {@link DialError} classifies the cause
+     * @throws ConnectException if no process listens at the address
      */
-    void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
+    void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
             throws InterruptedException, ExecutionException, ConnectException;
 
     /**
-     * Finds out whether somebody listens there.
+     * Checks whether a process listens at the address. Other errors are left for {@link #connect} to report.
      *
-     * @throws ConnectException when not; whatever else is wrong {@link #connect} finds out itself
+     * @throws ConnectException if no process listens at the address
      */
     void probe(URI uri) throws ConnectException;
 
-    /** No other node is to come in by it any more. */
+    /** Stops accepting connections, if this connector also accepts them. */
     void close();
 }

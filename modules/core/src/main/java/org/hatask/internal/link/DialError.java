@@ -21,18 +21,18 @@ import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a connection could not be opened. Who answers at an address may be anybody, so nothing of the answer is in it but its HTTP
- * status.
+ * Describes why a connection could not be opened. The server at the address is not authenticated, so the description contains nothing
+ * from the response except the HTTP status.
  *
- * @param reason to be read after "no connection to": what happened and, where it can be changed, how
- * @param failure what to expect of another try
- * @param expected whether it is what happens when a process or a line dies, so that nobody needs to be told
+ * @param reason the cause and, if there is one, the remedy; completes the sentence "no connection to node X: ..."
+ * @param failure the kind of failure, which determines the backoff
+ * @param expected whether the error is normal after a crash or a network outage, and so needs no warning
  */
 record DialError(String reason, DialFailure failure, boolean expected) {
 
-    private static final String INVALID_RESPONSE = "it answers as no node does";
+    private static final String INVALID_RESPONSE = "the server's response is not a valid HA Task handshake";
 
-    /** The status of an answer that upgrades the connection, if to something else. */
+    /** The HTTP status of a response that upgrades the connection, although not to a valid link. */
     private static final int UPGRADED = 101;
 
     static DialError of(Throwable error, Node target) {
@@ -45,36 +45,36 @@ record DialError(String reason, DialFailure failure, boolean expected) {
             return new DialError(tlsReason(error, tls, target), broken ? DialFailure.BROKEN : DialFailure.OTHER, false);
         }
         if (find(error, TimeoutException.class) != null || find(error, HttpTimeoutException.class) != null) {
-            return new DialError("it does not answer", DialFailure.OTHER, true);
+            return new DialError("the connection attempt timed out", DialFailure.OTHER, true);
         }
         if (find(error, EOFException.class) != null) {
-            return new DialError("it closed the connection instead of an answer", DialFailure.BROKEN, true);
+            return new DialError("the peer closed the connection without a response", DialFailure.BROKEN, true);
         }
         if (find(error, ProtocolException.class) != null) {
             return new DialError(INVALID_RESPONSE, DialFailure.NO_HTTP, false);
         }
-        WebSocketHandshakeException answer = find(error, WebSocketHandshakeException.class);
-        if (answer != null) {
-            return fromHttpStatus(answer.getResponse().statusCode());
+        WebSocketHandshakeException rejected = find(error, WebSocketHandshakeException.class);
+        if (rejected != null) {
+            return fromHttpStatus(rejected.getResponse().statusCode());
         }
-        IOException ofTheLine = find(error, IOException.class);
-        if (ofTheLine != null) {
+        IOException ioError = find(error, IOException.class);
+        if (ioError != null) {
             return new DialError(
-                    String.valueOf(rootCause(ofTheLine).getMessage()),
+                    String.valueOf(rootCause(ioError).getMessage()),
                     isNeverAccepted(error) ? DialFailure.OTHER : DialFailure.BROKEN,
                     true);
         }
         return new DialError(String.valueOf(rootCause(error).getMessage()), DialFailure.OTHER, false);
     }
 
-    /** It did answer, in a way that is no link. */
+    /** Describes an HTTP response that did not open a link. */
     private static DialError fromHttpStatus(int status) {
         String reason =
                 switch (status) {
                     case UPGRADED -> INVALID_RESPONSE;
-                    case 403 -> "it refused the handshake (HTTP status 403), its log says why";
-                    case 503 -> "it is not ready yet (HTTP status 503)";
-                    default -> "it answers with HTTP status " + status;
+                    case 403 -> "the peer refused the handshake (HTTP status 403); see the peer's log for the reason";
+                    case 503 -> "the peer is not ready (HTTP status 503)";
+                    default -> "the server responded with HTTP status " + status;
                 };
         return new DialError(reason, DialFailure.OTHER, false);
     }
@@ -82,40 +82,41 @@ record DialError(String reason, DialFailure failure, boolean expected) {
     private static String tlsReason(Throwable error, SSLException tls, Node target) {
         CertificateException expired = find(error, CertificateExpiredException.class);
         if (expired != null) {
-            return "its TLS certificate has expired (" + expired.getMessage() + "): renew it on " + target.id();
+            return "the peer's TLS certificate has expired (" + expired.getMessage() + "); renew the certificate on "
+                    + target.id();
         }
-        CertificateException early = find(error, CertificateNotYetValidException.class);
-        if (early != null) {
-            return "its TLS certificate is not valid yet (" + early.getMessage()
-                    + "): compare the clocks of both machines, or replace it on " + target.id();
+        CertificateException notYetValid = find(error, CertificateNotYetValidException.class);
+        if (notYetValid != null) {
+            return "the peer's TLS certificate is not valid yet (" + notYetValid.getMessage()
+                    + "); compare the clocks of both machines, or replace the certificate on " + target.id();
         }
         if (find(error, CertPathBuilderException.class) != null) {
-            return "its TLS certificate is not trusted here: put its issuer into the trust material of ha.link.ssl.bundle,"
-                    + " or of the server's own bundle where that is not set";
+            return "the peer's TLS certificate is not trusted; add its issuer to the trust store of ha.link.ssl.bundle, or of"
+                    + " the server's SSL bundle if that property is not set";
         }
         CertificateException certificate = find(error, CertificateException.class);
         if (certificate != null && String.valueOf(certificate.getMessage()).contains("ubject alternative")) {
-            return "its TLS certificate is not for " + target.uri().getHost()
-                    + ": issue one with that as a subject alternative name, or set ha.node.host on " + target.id()
-                    + " to a name that is in it";
+            return "the peer's TLS certificate is not valid for " + target.uri().getHost()
+                    + "; issue a certificate with that subject alternative name, or set ha.node.host on " + target.id()
+                    + " to a name in the certificate";
         }
         String message = String.valueOf(tls.getMessage());
         if (message.contains("fatal alert")) {
-            return "it ended the TLS handshake (" + message
-                    + "): if it asks for certificates of clients, then the key in"
-                    + " ha.link.ssl.bundle, or in the server's own bundle where that is not set, must be one that it trusts";
+            return "the peer aborted the TLS handshake (" + message
+                    + "); if the peer requires client certificates, it must trust the certificate in ha.link.ssl.bundle, or in "
+                    + "the server's SSL bundle if that property is not set";
         }
         return "TLS failed: " + (certificate != null ? certificate.getClass().getSimpleName() : message);
     }
 
-    /** Only the word of the other machine that nobody listens there; the same exception is used for time-outs. */
+    /** Returns whether the remote machine refused the connection. Checks the message, because timeouts use the same exception. */
     private static boolean isRefused(Throwable error) {
         ConnectException connect = find(error, ConnectException.class);
         return connect != null
                 && String.valueOf(connect.getMessage()).toLowerCase(Locale.ROOT).contains("refused");
     }
 
-    /** A machine that is off or has no name will not be there in a moment. */
+    /** Returns whether no TCP connection was made. A machine that is down or has no DNS entry is not worth a quick retry. */
     private static boolean isNeverAccepted(Throwable error) {
         return find(error, ConnectException.class) != null
                 || find(error, NoRouteToHostException.class) != null

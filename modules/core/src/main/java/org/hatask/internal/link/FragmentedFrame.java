@@ -5,69 +5,73 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A frame that comes in parts. Its length comes first, so room for all of it is taken when it begins, and what finds none is read
- * and forgotten. Owned by the thread that reads the connection.
+ * Reassembles a frame from its fragments. The first fragment contains the total length, so the memory for the whole frame is reserved
+ * at the start. If the reservation fails, the fragments are read and discarded. Owned by the thread that reads the connection.
  */
 final class FragmentedFrame {
 
-    /** Null when there was no room. */
+    /** Null if the memory could not be reserved. */
     private final @Nullable ByteBuffer bytes;
 
     private final int length;
     private int receivedBytes;
 
-    private FragmentedFrame(int length, boolean kept) {
+    private FragmentedFrame(int length, boolean reserved) {
         this.length = length;
-        this.bytes = kept ? ByteBuffer.allocate(length) : null;
+        this.bytes = reserved ? ByteBuffer.allocate(length) : null;
     }
 
-    /** Whether there is room for a frame. */
+    /** Reserves the memory for a frame. */
     interface MemoryReserver {
 
         /**
-         * @param correlationId 0 for a frame that has none
-         * @param length of all of its bytes
+         * Returns whether the memory was reserved.
+         *
+         * @param correlationId the first eight bytes after the frame type; meaningful only for calls and responses
+         * @param length the size of the whole frame in bytes
          */
         boolean tryReserve(boolean isCall, long correlationId, int length);
     }
 
     /**
-     * @param first part of its bytes
-     * @param largest length that a frame may have
+     * Starts a frame. The caller must also pass the first fragment to {@link #add}.
+     *
+     * @param first the bytes of the first fragment
+     * @param maxLength the largest allowed frame size
      */
-    static FragmentedFrame start(byte[] first, int largest, MemoryReserver room) throws MalformedFrameException {
+    static FragmentedFrame start(byte[] first, int maxLength, MemoryReserver reserver) throws MalformedFrameException {
         if (first.length < FrameCodec.HEADER_LENGTH) {
-            throw new MalformedFrameException("a truncated part of a frame");
+            throw new MalformedFrameException("a truncated frame fragment");
         }
         ByteBuffer head = ByteBuffer.wrap(first);
         long length = 4L + head.getInt();
-        if (length < first.length || length > largest) {
+        if (length < first.length || length > maxLength) {
             throw new MalformedFrameException(
-                    length > largest
+                    length > maxLength
                             ? "a frame larger than ha.link.max-message-size of this node"
-                            : "length of a frame");
+                            : "an invalid frame length");
         }
         boolean isCall = FrameCodec.isCall(head.get());
-        return new FragmentedFrame((int) length, room.tryReserve(isCall, head.getLong(), (int) length));
+        return new FragmentedFrame((int) length, reserver.tryReserve(isCall, head.getLong(), (int) length));
     }
 
-    /** @return the frame when this was its last part and there was room for it */
+    /** Adds a fragment. Returns the frame after its last fragment, or null if the frame is incomplete or discarded. */
     @Nullable
-    Frame add(Frame.Fragment part) throws MalformedFrameException {
-        receivedBytes += part.bytes().length;
-        if (receivedBytes > length || part.last() != (receivedBytes == length)) {
-            throw new MalformedFrameException("parts that are not one frame");
+    Frame add(Frame.Fragment fragment) throws MalformedFrameException {
+        receivedBytes += fragment.bytes().length;
+        if (receivedBytes > length || fragment.last() != (receivedBytes == length)) {
+            throw new MalformedFrameException("fragments that do not add up to one frame");
         }
         if (bytes == null) {
             return null;
         }
-        bytes.put(part.bytes());
-        if (!part.last()) {
+        bytes.put(fragment.bytes());
+        if (!fragment.last()) {
             return null;
         }
         List<Frame> frames = FrameCodec.decodeAll(bytes.flip());
         if (frames.get(0) instanceof Frame.Fragment) {
-            throw new MalformedFrameException("parts of parts");
+            throw new MalformedFrameException("nested frame fragments");
         }
         return frames.get(0);
     }

@@ -4,18 +4,20 @@ import java.util.Map;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 
-/** The units that travel over an established link; {@code docs/wire-protocol.md} has their bytes. */
+/** A unit of the protocol on an established link. {@code docs/wire-protocol.md} specifies the encoding. */
 sealed interface Frame {
 
-    /** A frame that belongs to one call; ids are chosen by the calling process, which uses each once. */
+    /** The response to one call. The calling process chooses the correlation id and uses each id once. */
     sealed interface CallResponse extends Frame {
         long correlationId();
     }
 
     /**
-     * @param partition its number in the group of the task, for whose master the call is; 0 for tasks without a group
-     * @param remainingMillis time left for the attempt: a duration, as the clocks of two machines differ
-     * @param headers of the trace it belongs to
+     * Requests one attempt of a task.
+     *
+     * @param partition the number of the target partition in the task's group, or 0 for a task without a group
+     * @param remainingMillis the time left for the attempt; a duration and not a deadline, because the clocks of two machines differ
+     * @param headers the trace headers and the headers defined in {@link PendingCall}
      * @param arguments a JSON array
      */
     record Call(
@@ -31,61 +33,61 @@ sealed interface Frame {
             byte[] arguments)
             implements Frame {}
 
-    /** The method returned. */
+    /** The task returned a value. */
     record Result(long correlationId, byte[] json) implements CallResponse {}
 
-    /** The method threw. */
+    /** The task threw an exception. */
     record Error(long correlationId, byte[] json) implements CallResponse {}
 
     /**
      * The attempt was not started.
      *
-     * @param retryAfterMillis how long the caller should stay away, zero where it makes no difference
+     * @param retryAfterMillis how long the caller should avoid this node, or 0 for no delay
      */
     record Refused(long correlationId, Refusal refusal, int retryAfterMillis, String message) implements CallResponse {}
 
-    /** The attempt was started and nobody knows how far it came, such as when it was interrupted at its deadline. */
+    /** The attempt may have run, but its outcome is unknown, for example because the attempt was interrupted at its deadline. */
     record Unknown(long correlationId, Outcome.Unknown.Cause cause, String message) implements CallResponse {}
 
-    /** The attempt ended because it was cancelled. */
+    /** The attempt was cancelled. */
     record Cancelled(long correlationId) implements CallResponse {}
 
-    /** What became of a call that was sent over another link? Answered like the call itself, as soon as it is known. */
+    /** Queries the outcome of a call that was sent over another link. The response is the response to that call. */
     record Ask(long correlationId) implements Frame {}
 
-    /** The caller gave up. */
+    /** Requests that a call be cancelled, because the caller no longer waits for the response. */
     record Cancel(long correlationId) implements Frame {}
 
-    /** A sign of life. */
+    /** Shows that the sender is alive, and carries the sender's report. */
     record Heartbeat(NodeReport report, RoundTripTimestamps timestamps) implements Frame {}
 
     /**
-     * What two ends of a link tell each other to measure the way there and back. Every end counts nanoseconds on a clock of its
-     * own, which means nothing to the other: that sends the last figure back, with how long it had it.
+     * The timestamps with which both ends of a link measure the round-trip time. Each end uses its own nanosecond clock, and returns
+     * the other end's last timestamp together with the time since that timestamp arrived.
      *
-     * @param sent when this heartbeat was made, more than 0
-     * @param echo {@code sent} of the last heartbeat of the other end, 0 before the first
-     * @param held how long ago that had come
+     * @param sent the creation time of this heartbeat; positive
+     * @param echo the {@code sent} value of the last received heartbeat, or 0 if none was received
+     * @param held the time since that heartbeat was received
      */
     record RoundTripTimestamps(long sent, long echo, long held) {}
 
     /**
-     * A part of another frame's bytes, which are too many for one message. The parts of one frame come one after the other, with
-     * other frames between them.
+     * A piece of a large encoded frame, called PART in the protocol. The fragments of one frame arrive in order, and small frames may
+     * arrive between them.
      *
-     * @param last whether the frame ends with it
+     * @param last whether this fragment completes the frame
      */
     record Fragment(boolean last, byte[] bytes) implements Frame {}
 
-    /** Asks for a heartbeat and {@link Statistics}, as somebody looks at the cluster. */
+    /** Requests a heartbeat and {@link Statistics}. Sent while an operator reads the cluster status. */
     record Poll() implements Frame {}
 
-    /** What the sender has counted. */
+    /** The sender's task statistics, in response to a {@link Poll}. */
     record Statistics(byte[] json) implements Frame {}
 
-    /** The sender takes no calls any more; it still answers those it has. */
+    /** The sender accepts no new calls, but still responds to the running calls. */
     record GoAway() implements Frame {}
 
-    /** The answer to {@link GoAway}: no call of the sender follows. */
+    /** Acknowledges {@link GoAway}. The sender of this frame sends no further calls. */
     record GoAwayAck() implements Frame {}
 }

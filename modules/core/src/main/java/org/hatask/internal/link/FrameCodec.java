@@ -39,10 +39,10 @@ final class FrameCodec {
     private static final byte STATISTICS = 13;
     private static final byte GO_AWAY_ACK = 14;
 
-    /** Bytes of the length, the type and the correlation id. */
+    /** The bytes of the length, the type and the correlation id. */
     static final int HEADER_LENGTH = 4 + 1 + 8;
 
-    /** Bytes that precede the content of a part. */
+    /** The bytes that precede the content of a fragment. */
     static final int FRAGMENT_HEADER_LENGTH = 4 + 1 + 1;
 
     private static final int TIMESTAMPS_LENGTH = 8 + 8 + 8;
@@ -59,8 +59,8 @@ final class FrameCodec {
         FieldWriter out = new FieldWriter();
         if (frame instanceof Frame.Call call) {
             return out.putLong(call.correlationId())
-                    .putBlock(encodeName(call.task(), MAX_NAME, "name of the task"))
-                    .putBlock(encodeName(call.signature(), MAX_SIGNATURE, "signature of the task"))
+                    .putBlock(encodeName(call.task(), MAX_NAME, "task name"))
+                    .putBlock(encodeName(call.signature(), MAX_SIGNATURE, "task signature"))
                     .putBlock(encodeName(call.taskId(), MAX_NAME, "task id"))
                     .putInt(call.attempt())
                     .putInt(call.partition())
@@ -105,7 +105,7 @@ final class FrameCodec {
         return type == CALL;
     }
 
-    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withTimestamps pulse}. */
+    /** Encodes the part of a heartbeat that all links share. Each link adds its own {@linkplain #withTimestamps timestamps}. */
     static byte[] encodeHeartbeat(NodeReport report) {
         FieldWriter out = new FieldWriter()
                 .putLong(report.uptimeMillis())
@@ -115,7 +115,7 @@ final class FrameCodec {
                 .putInt(report.inFlight())
                 .putShort(report.running().size());
         for (NodeReport.RunningTask task : report.running()) {
-            out.putBlock(encodeName(task.task(), MAX_NAME, "name of the task"))
+            out.putBlock(encodeName(task.task(), MAX_NAME, "task name"))
                     .putBlock(encodeName(task.taskId(), MAX_NAME, "task id"))
                     .putLong(task.runningMillis());
         }
@@ -123,7 +123,7 @@ final class FrameCodec {
         out.putByte(suspect == null ? 0 : 1).putBlock(encodeText(suspect == null ? "" : suspect));
         out.putShort(report.overdue().size());
         for (OverdueTask entry : report.overdue()) {
-            out.putBlock(encodeName(entry.task(), MAX_NAME, "name of the task"))
+            out.putBlock(encodeName(entry.task(), MAX_NAME, "task name"))
                     .putBlock(encodeName(entry.taskId(), MAX_NAME, "task id"))
                     .putBlock(encodeName(entry.nodeId(), MAX_NODE_ID, "node id"))
                     .putLong(entry.runningMillis());
@@ -140,15 +140,15 @@ final class FrameCodec {
                 .flip();
     }
 
-    /** Inserts one link's pulse into the shared heartbeat, before the epoch, which is the last field. */
-    static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps pulse) {
+    /** Inserts one link's timestamps into the shared heartbeat, before the epoch, which is the last field. */
+    static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps timestamps) {
         int size = heartbeat.length + TIMESTAMPS_LENGTH;
         return ByteBuffer.allocate(size)
                 .put(heartbeat, 0, heartbeat.length - EPOCH_LENGTH)
                 .putInt(0, size - 4)
-                .putLong(pulse.sent())
-                .putLong(pulse.echo())
-                .putLong(pulse.held())
+                .putLong(timestamps.sent())
+                .putLong(timestamps.echo())
+                .putLong(timestamps.held())
                 .put(heartbeat, heartbeat.length - EPOCH_LENGTH, EPOCH_LENGTH)
                 .array();
     }
@@ -179,7 +179,7 @@ final class FrameCodec {
         List<Frame> frames = new ArrayList<>(2);
         try {
             do {
-                frames.add(decode(slice(in, in.getInt(), "length of a frame")));
+                frames.add(decode(slice(in, in.getInt(), "frame length")));
             } while (in.hasRemaining());
         } catch (BufferUnderflowException e) {
             throw new MalformedFrameException("a truncated frame");
@@ -197,7 +197,7 @@ final class FrameCodec {
                         new Frame.Refused(
                                 in.getLong(),
                                 decodeRefusal(in.get()),
-                                inRange(in.getInt(), 0, Integer.MAX_VALUE, "time to come back"),
+                                inRange(in.getInt(), 0, Integer.MAX_VALUE, "retry delay"),
                                 readString(in, MAX_TEXT));
                     case UNKNOWN -> new Frame.Unknown(in.getLong(), decodeCause(in.get()), readString(in, MAX_TEXT));
                     case CANCELLED -> new Frame.Cancelled(in.getLong());
@@ -209,10 +209,10 @@ final class FrameCodec {
                     case STATISTICS -> new Frame.Statistics(readRemaining(in));
                     case ASK -> new Frame.Ask(in.getLong());
                     case PART -> new Frame.Fragment(readBoolean(in), readRemaining(in));
-                    default -> throw new MalformedFrameException("unknown type of frame");
+                    default -> throw new MalformedFrameException("an unknown frame type");
                 };
         if (in.hasRemaining()) {
-            throw new MalformedFrameException("bytes after a frame's end");
+            throw new MalformedFrameException("extra bytes after the end of a frame");
         }
         return frame;
     }
@@ -222,12 +222,12 @@ final class FrameCodec {
         String task = readString(in, MAX_NAME);
         String signature = readString(in, MAX_SIGNATURE);
         String taskId = readString(in, MAX_NAME);
-        int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "number of an attempt");
-        int partition = inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "number of a partition");
+        int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "attempt number");
+        int partition = inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "partition number");
         long epoch = in.getLong();
         long remainingMillis = in.getLong();
         Map<String, String> headers =
-                TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "length of the headers"));
+                TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "header length"));
         return new Frame.Call(
                 correlationId,
                 task,
@@ -260,13 +260,14 @@ final class FrameCodec {
             overdue.add(new OverdueTask(
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
-        Frame.RoundTripTimestamps pulse = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+        Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
         long epoch = in.remaining() < EPOCH_LENGTH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
         // Skip the fields that a later version may append.
         in.position(in.limit());
         String suspect = isSuspect ? reason : null;
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, epoch), pulse);
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, epoch),
+                timestamps);
     }
 
     private static Outcome.Unknown.Cause decodeCause(byte code) throws MalformedFrameException {
@@ -306,10 +307,12 @@ final class FrameCodec {
      */
     static String readString(ByteBuffer in, int max) throws MalformedFrameException {
         int length = Short.toUnsignedInt(in.getShort());
-        byte[] bytes = new byte[inRange(length, 0, Math.min(max, in.remaining()), "length of a text")];
+        byte[] bytes = new byte[inRange(length, 0, Math.min(max, in.remaining()), "text length")];
         in.get(bytes);
         String text = new String(bytes, StandardCharsets.UTF_8);
-        // Invalid UTF-8 decodes to the replacement character. One that was really sent encodes to the same bytes again.
+        // Invalid UTF-8 decodes to the replacement character. A replacement character that the peer really sent encodes
+        // to the same
+        // bytes again.
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
             throw new MalformedFrameException("text that is not UTF-8");
         }

@@ -14,27 +14,28 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How two nodes prove to each other that they hold the cluster's key, and get keys that nobody else has. Messages only, no I/O.
+ * Authenticates two nodes to each other with the cluster key, and derives the session keys. This class only creates and verifies
+ * messages; it does no I/O.
  *
  * <pre>
- * dialler                                                                  acceptor
- *   greeting, a header of the request to upgrade: prologue | Noise's first message  →
- *                              ←  answer: Noise's second message, with what was chosen
- *   confirmation: the first message with the new keys, which is empty               →
+ * dialler                                                              acceptor
+ *   greeting (header of the upgrade request): prologue, Noise message 1  →
+ *   ←  answer: Noise message 2, with the chosen version and encryption
+ *   confirmation: an empty message, encrypted with the session key       →
  * </pre>
  *
- * The dialler proves itself first, so that a stranger gets nothing that was made with the key. The confirmation shows that
- * the greeting was not a recorded one. Each side is one object, used by one thread at a time.
+ * <p>The dialler authenticates first, so an unauthenticated client receives nothing that is derived from the key. The confirmation
+ * proves that the greeting was not a replay. Each side is one object, which one thread at a time may use.
  */
 final class Handshake {
 
-    /** The header that holds the greeting. */
+    /** The HTTP header that carries the greeting. */
     static final String HEADER = "Ha-Link-Handshake";
 
-    /** Versions of what follows the handshake that this code speaks, best first. A change of the handshake is another subprotocol. */
+    /** The supported versions of the frame protocol, preferred version first. A change to the handshake needs a new subprotocol. */
     static final byte[] VERSIONS = {1};
 
-    /** Bytes that an answer or a confirmation may have. */
+    /** The maximum size of an answer or a confirmation, in bytes. */
     static final int MAX_MESSAGE = 64;
 
     private static final int MAX_GREETING = 4096;
@@ -44,7 +45,7 @@ final class Handshake {
 
     private Handshake() {}
 
-    /** A process that proved to belong to the cluster. */
+    /** Identifies one incarnation of a node. */
     record PeerId(String nodeId, String incarnation) {
 
         static PeerId of(Node node) {
@@ -52,7 +53,7 @@ final class Handshake {
         }
     }
 
-    /** What this node proves and checks in a handshake. */
+    /** The cluster name, node and keys with which this node takes part in handshakes. */
     record LocalIdentity(String cluster, Supplier<Node> self, ClusterKeys keys) {
 
         Dialler dial(Node target) {
@@ -65,16 +66,16 @@ final class Handshake {
     }
 
     /**
-     * What both sides know after it.
+     * The result of a successful handshake.
      *
-     * @param peer the other process
-     * @param version version of what follows
-     * @param send encrypts what this side sends
-     * @param receive decrypts what it receives
+     * @param peer the authenticated peer
+     * @param version the version of the frame protocol
+     * @param send encrypts outgoing messages
+     * @param receive decrypts incoming messages
      */
     record Agreement(PeerId peer, byte version, CipherState send, CipherState receive) {}
 
-    /** It failed; the message is for this side's log and echoes nothing that the other side sent. */
+    /** Signals a failed handshake. The message is for the local log and contains no input from the peer. */
     static final class FailedException extends Exception {
 
         FailedException(String message) {
@@ -91,12 +92,12 @@ final class Handshake {
         private final KeyPair ephemeralKeys = X25519.generate();
         private final String greeting;
 
-        /** @param key with which this node proves itself */
+        /** Starts a handshake in which this node authenticates with {@code key}. */
         Dialler(byte[] key, String cluster, Node self, Node target) {
             this(VERSIONS, key, cluster, self, target);
         }
 
-        /** @param versions what to speak, best first */
+        /** Starts a handshake that offers the given protocol versions, preferred version first. */
         Dialler(byte[] versions, byte[] key, String cluster, Node self, Node target) {
             this.versions = versions.clone();
             this.target = target;
@@ -110,25 +111,26 @@ final class Handshake {
             this.greeting = encodeGreeting(prologue, noise.writeFirst(ephemeralKeys, new byte[0]));
         }
 
-        /** For the request to upgrade. */
+        /** Returns the header value for the upgrade request. */
         String greeting() {
             return greeting;
         }
 
-        /** Judges the acceptor's answer. */
+        /** Verifies the acceptor's answer and derives the session keys. */
         VerifiedAnswer verifyAnswer(ByteBuffer message) throws FailedException {
             byte[] chosen;
             try {
                 chosen = noise.readSecond(ephemeralKeys, FrameCodec.readRemaining(message));
             } catch (GeneralSecurityException e) {
-                throw new FailedException("it does not hold this cluster's key");
+                throw new FailedException(
+                        "the peer does not have this cluster's key; check ha.security.key on both nodes");
             }
             if (chosen.length != 2 || !contains(versions, chosen[0])) {
-                throw new FailedException("no common version of the protocol");
+                throw new FailedException("the nodes have no protocol version in common");
             }
             boolean encrypted = chosen[1] != 0;
             if (!encrypted && !isSecured(target)) {
-                throw new FailedException("it wants to go on in clear over a connection without TLS");
+                throw new FailedException("the peer requested unencrypted frames on a connection without TLS");
             }
             CipherState[] ciphers = noise.split();
             byte[] confirmation = ciphers[0].encryptWithAd(new byte[0], new byte[0]);
@@ -137,13 +139,15 @@ final class Handshake {
         }
 
         /**
-         * @param confirmation what to send before anything else
-         * @param agreement valid at once
+         * The result of {@link #verifyAnswer}.
+         *
+         * @param confirmation the message that must be sent first
+         * @param agreement usable immediately
          */
         record VerifiedAnswer(byte[] confirmation, Agreement agreement) {}
     }
 
-    /** The side that is called, by a holder of the key or somebody who repeats what one has said. */
+    /** The side that accepts the connection. Until the confirmation is verified, the client may be replaying a recorded greeting. */
     static final class Acceptor {
 
         private final HandshakeState noise;
@@ -162,35 +166,35 @@ final class Handshake {
         }
 
         /**
-         * Judges a greeting.
+         * Verifies a greeting and returns the accepting side of the handshake.
          *
-         * @param greeting the header's value
-         * @param keys each is good enough as the other's proof
-         * @param self this node, at the address that it gives to others
-         * @param secured whether the connection is under TLS that ends in this process
+         * @param greeting the value of {@link #HEADER}
+         * @param keys the keys with which the peer may authenticate
+         * @param self this node, with its advertised address
+         * @param secured whether the connection uses TLS that terminates in this process
          */
         static Acceptor verifyGreeting(
                 @Nullable String greeting, List<byte[]> keys, String cluster, Node self, boolean secured)
                 throws FailedException {
-            ByteBuffer said = decodeGreeting(greeting);
+            ByteBuffer decoded = decodeGreeting(greeting);
             byte[] first = new byte[HandshakeState.OVERHEAD];
-            byte[] prologue = new byte[said.remaining() - first.length];
-            said.get(prologue).get(first);
+            byte[] prologue = new byte[decoded.remaining() - first.length];
+            decoded.get(prologue).get(first);
             byte version;
             PeerId from;
             try {
                 ByteBuffer in = ByteBuffer.wrap(prologue);
                 version = chooseVersion(in);
-                String theirCluster = FrameCodec.readString(in, MAX_ID);
+                String peerCluster = FrameCodec.readString(in, MAX_ID);
                 from = new PeerId(readName(in), readName(in));
                 PeerId target = new PeerId(readName(in), readName(in));
                 String address = FrameCodec.readString(in, MAX_ADDRESS);
                 if (in.hasRemaining()) {
-                    throw new FailedException("it sent no proper greeting");
+                    throw new FailedException("the peer sent a malformed greeting");
                 }
-                checkIdentities(theirCluster, from, target, address, cluster, self);
+                checkIdentities(peerCluster, from, target, address, cluster, self);
             } catch (MalformedFrameException | BufferUnderflowException e) {
-                throw new FailedException("it sent no proper greeting");
+                throw new FailedException("the peer sent a malformed greeting");
             }
             HandshakeState noise = readWithAnyKey(first, concat(LABEL, prologue), keys);
             return new Acceptor(
@@ -198,27 +202,27 @@ final class Handshake {
         }
 
         private static void checkIdentities(
-                String theirCluster, PeerId from, PeerId target, String address, String cluster, Node self)
+                String peerCluster, PeerId from, PeerId target, String address, String cluster, Node self)
                 throws FailedException {
-            if (!theirCluster.equals(cluster)) {
-                throw new FailedException("it belongs to another cluster");
+            if (!peerCluster.equals(cluster)) {
+                throw new FailedException("the peer belongs to another cluster");
             }
             if (from.equals(PeerId.of(self))) {
-                throw new FailedException("it comes from this node itself, which has dialled " + self.uri()
-                        + " to reach another: both announce that address, or what leads to it. Set ha.node.host on the other to"
-                        + " an address that no other machine has");
+                throw new FailedException("this node connected to itself when it dialled " + self.uri()
+                        + " to reach another node. Both nodes advertise addresses that lead to this node. Set ha.node.host on the "
+                        + "other node to a unique address");
             }
             if (!target.equals(PeerId.of(self))) {
-                throw new FailedException("it looks for another process at this address");
+                throw new FailedException("the peer expected another node or incarnation at this address");
             }
             if (!address.equals(self.uri().toString())) {
-                throw new FailedException("it dialled another address than " + self.uri()
-                        + ", and something there leads to this node: if that is a proxy of yours, make it this node's"
-                        + " address by ha.node.host; if not, somebody changed this node's record in ZooKeeper");
+                throw new FailedException("the peer dialled an address other than " + self.uri()
+                        + ", and the connection was forwarded to this node. If you use a proxy, set ha.node.host to the proxy's "
+                        + "address. Otherwise this node's member record in the coordination store was tampered with");
             }
         }
 
-        /** With a few keys one looks which it was, so no message has to name it. */
+        /** Tries each key in turn. There are only a few keys, so the greeting does not need a key id. */
         private static HandshakeState readWithAnyKey(byte[] first, byte[] prologue, List<byte[]> keys)
                 throws FailedException {
             for (byte[] key : keys) {
@@ -227,13 +231,13 @@ final class Handshake {
                     noise.readFirst(first);
                     return noise;
                 } catch (GeneralSecurityException e) {
-                    // Another key, or none.
+                    // Try the next key.
                 }
             }
-            throw new FailedException("it does not hold this cluster's key");
+            throw new FailedException("the peer does not have this cluster's key; check ha.security.key on both nodes");
         }
 
-        /** Tells this greeting from all others. */
+        /** Returns the unique id of the greeting, which is the dialler's ephemeral public key. */
         ByteBuffer id() {
             return id;
         }
@@ -244,22 +248,23 @@ final class Handshake {
                 ciphers = noise.split();
                 return answer;
             } catch (GeneralSecurityException e) {
-                throw new FailedException("it sent a public key that is none");
+                throw new FailedException("the peer sent an invalid public key");
             }
         }
 
-        /** Judges the dialler's confirmation; from then on the link is trusted. */
+        /** Verifies the dialler's confirmation, which completes the authentication. */
         Agreement verifyConfirmation(ByteBuffer message) throws FailedException {
             CipherState[] current = ciphers;
             if (current == null) {
-                throw new FailedException("it spoke before it was answered");
+                throw new FailedException("the peer sent a message before the handshake answer");
             }
             try {
                 if (current[0].decrypt(message).hasRemaining()) {
-                    throw new FailedException("it sent no proper confirmation");
+                    throw new FailedException("the peer sent a malformed confirmation");
                 }
             } catch (GeneralSecurityException e) {
-                throw new FailedException("it repeats what another node has said, and does not hold the key");
+                throw new FailedException(
+                        "the peer replayed another node's greeting and does not have the cluster key");
             }
             return agreement(peer, version, current[1], current[0], encrypted);
         }
@@ -278,7 +283,7 @@ final class Handshake {
         return "https".equals(node.uri().getScheme());
     }
 
-    /** What both sides must agree about. */
+    /** Encodes the Noise prologue. The handshake succeeds only if both sides use the same prologue. */
     static byte[] prologue(byte[] versions, String cluster, PeerId self, PeerId target, String address) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(versions.length);
@@ -298,34 +303,34 @@ final class Handshake {
 
     private static ByteBuffer decodeGreeting(@Nullable String greeting) throws FailedException {
         if (greeting == null || greeting.length() > MAX_GREETING) {
-            throw new FailedException("it sent no greeting");
+            throw new FailedException("the peer sent no greeting");
         }
         try {
-            byte[] said = Base64.getUrlDecoder().decode(greeting);
-            if (said.length >= HandshakeState.OVERHEAD) {
-                return ByteBuffer.wrap(said);
+            byte[] decoded = Base64.getUrlDecoder().decode(greeting);
+            if (decoded.length >= HandshakeState.OVERHEAD) {
+                return ByteBuffer.wrap(decoded);
             }
         } catch (IllegalArgumentException e) {
             // Not Base64.
         }
-        throw new FailedException("it sent no proper greeting");
+        throw new FailedException("the peer sent a malformed greeting");
     }
 
-    /** Noise wants 32 bytes, and a key may have more. */
+    /** Derives the pre-shared key. Noise requires exactly 32 bytes, and a cluster key may be longer. */
     private static byte[] psk(byte[] key) {
         return SymmetricState.hmac(key, LABEL);
     }
 
-    /** The acceptor's best version among those offered. */
+    /** Returns this node's most preferred version among the offered versions. */
     private static byte chooseVersion(ByteBuffer in) throws FailedException {
         byte[] offered = new byte[Byte.toUnsignedInt(in.get())];
         in.get(offered);
-        for (byte own : VERSIONS) {
-            if (contains(offered, own)) {
-                return own;
+        for (byte supported : VERSIONS) {
+            if (contains(offered, supported)) {
+                return supported;
             }
         }
-        throw new FailedException("no common version of the protocol");
+        throw new FailedException("the nodes have no protocol version in common");
     }
 
     private static boolean contains(byte[] versions, byte version) {
@@ -337,11 +342,11 @@ final class Handshake {
         return false;
     }
 
-    /** A node's names are logged wherever the node is, so they are to be names. */
+    /** Reads a node id or an incarnation. Allows only visible ASCII characters, because the value appears in logs. */
     private static String readName(ByteBuffer in) throws MalformedFrameException {
         String name = FrameCodec.readString(in, MAX_ID);
         if (name.isEmpty() || !name.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            throw new MalformedFrameException("name of a node");
+            throw new MalformedFrameException("an invalid node id or incarnation");
         }
         return name;
     }
@@ -349,8 +354,8 @@ final class Handshake {
     private static void writeString(ByteArrayOutputStream out, String value, int max) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > max) {
-            throw new IllegalArgumentException("Names of clusters and nodes may have " + MAX_ID
-                    + " bytes, and addresses " + MAX_ADDRESS + ", not " + bytes.length
+            throw new IllegalArgumentException("Cluster names and node ids are limited to " + MAX_ID
+                    + " bytes and addresses to " + MAX_ADDRESS + " bytes, but a value has " + bytes.length
                     + "; change ha.cluster, ha.node.id or ha.node.host");
         }
         out.write(bytes.length >> 8);

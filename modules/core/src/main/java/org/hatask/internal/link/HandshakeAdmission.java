@@ -7,12 +7,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who may have a connection before it is a link. The greeting comes with the request to upgrade, so strangers never get one: left are
- * those who repeat what they have heard, which is good for nothing a second time. Its lock guards everything.
+ * Limits the number of concurrent handshakes and rejects replayed greetings.
+ *
+ * <p>The greeting is part of the upgrade request and is verified first, so a client without the cluster key gets here only by replaying
+ * a recorded greeting. The monitor of this object guards all state.
  */
 final class HandshakeAdmission {
 
-    /** Most greetings that are remembered: as many as nodes dial this one in a long time. */
+    /** The number of greetings kept for replay detection. Nodes dial rarely, so this covers a long time. */
     static final int MAX_SEEN_GREETINGS = 4096;
 
     private final int maxHandshakes;
@@ -24,19 +26,23 @@ final class HandshakeAdmission {
     });
     private int pendingHandshakes;
 
-    /** @param places connections at the same time whose handshake is not over */
-    HandshakeAdmission(int places) {
-        this.maxHandshakes = places;
+    /** Creates an admission that allows {@code maxHandshakes} unfinished handshakes at the same time. */
+    HandshakeAdmission(int maxHandshakes) {
+        this.maxHandshakes = maxHandshakes;
     }
 
     enum AdmissionResult {
         ADMITTED,
-        /** There are too many; it may come later, with another greeting. */
+        /** Too many handshakes are in progress. The peer may try again with a new greeting. */
         FULL,
         REPLAYED
     }
 
-    /** @param greeting tells it from all others */
+    /**
+     * Reserves a handshake slot, unless the greeting is a replay or all slots are in use.
+     *
+     * @param greeting the unique id of the greeting
+     */
     synchronized AdmissionResult admit(ByteBuffer greeting) {
         if (!seenGreetings.add(greeting)) {
             return AdmissionResult.REPLAYED;
@@ -48,7 +54,7 @@ final class HandshakeAdmission {
         return AdmissionResult.ADMITTED;
     }
 
-    /** A handshake is over. Called once for each that was welcome. */
+    /** Frees the slot of a finished handshake. Must be called once for each admitted handshake. */
     synchronized void release() {
         pendingHandshakes--;
     }

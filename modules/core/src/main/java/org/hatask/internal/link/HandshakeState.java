@@ -5,8 +5,8 @@ import java.security.KeyPair;
 import java.util.Arrays;
 
 /**
- * The HandshakeState of the Noise specification (5.3) for the one pattern that links use. Who begins shows that it holds the
- * pre-shared key before anything is answered; the keys of both sides are new each time and forgotten afterwards.
+ * Implements the HandshakeState of the Noise specification (section 5.3) for the only pattern that links use. The initiator proves that
+ * it has the pre-shared key before the responder sends anything. Both sides use ephemeral key pairs. Not thread-safe.
  *
  * <pre>
  * NNpsk0:
@@ -18,55 +18,49 @@ final class HandshakeState {
 
     static final String PROTOCOL = "Noise_NNpsk0_25519_AESGCM_SHA256";
 
-    /** Bytes that either message has beside its payload. */
+    /** The size of each handshake message without its payload, in bytes. */
     static final int OVERHEAD = X25519.LENGTH + CipherState.TAG_LENGTH;
 
     private final SymmetricState symmetric = new SymmetricState(PROTOCOL);
     private byte[] remotePublicKey = {};
 
     /**
-     * @param prologue what both sides must agree about
-     * @param psk 32 bytes
+     * Starts a handshake.
+     *
+     * @param prologue data that must be identical on both sides
+     * @param psk the pre-shared key, 32 bytes
      */
     HandshakeState(byte[] prologue, byte[] psk) {
         symmetric.mixHash(prologue);
         symmetric.mixKeyAndHash(psk);
     }
 
-    /**
-     * The initiator's message.
-     *
-     * @param own its key pair for this handshake alone
-     */
-    byte[] writeFirst(KeyPair own, byte[] payload) {
-        return write(mix(own), payload);
+    /** Creates the initiator's message. */
+    byte[] writeFirst(KeyPair ephemeralKeys, byte[] payload) {
+        return write(mix(ephemeralKeys), payload);
     }
 
-    /** The responder reads it. */
+    /** Verifies the initiator's message and returns the payload. */
     byte[] readFirst(byte[] message) throws GeneralSecurityException {
         mixRemoteKey(message);
         return read(message);
     }
 
-    /**
-     * The responder's message.
-     *
-     * @param own its key pair for this handshake alone
-     */
-    byte[] writeSecond(KeyPair own, byte[] payload) throws GeneralSecurityException {
-        byte[] key = mix(own);
-        symmetric.mixKey(X25519.agree(own.getPrivate(), remotePublicKey));
+    /** Creates the responder's message. */
+    byte[] writeSecond(KeyPair ephemeralKeys, byte[] payload) throws GeneralSecurityException {
+        byte[] key = mix(ephemeralKeys);
+        symmetric.mixKey(X25519.agree(ephemeralKeys.getPrivate(), remotePublicKey));
         return write(key, payload);
     }
 
-    /** The initiator reads it. */
-    byte[] readSecond(KeyPair own, byte[] message) throws GeneralSecurityException {
+    /** Verifies the responder's message and returns the payload. */
+    byte[] readSecond(KeyPair ephemeralKeys, byte[] message) throws GeneralSecurityException {
         mixRemoteKey(message);
-        symmetric.mixKey(X25519.agree(own.getPrivate(), remotePublicKey));
+        symmetric.mixKey(X25519.agree(ephemeralKeys.getPrivate(), remotePublicKey));
         return read(message);
     }
 
-    /** After both messages: the ciphers of what the initiator and the responder send. */
+    /** Returns the initiator's and the responder's sending cipher, in that order. Valid after both messages. */
     CipherState[] split() {
         return symmetric.split();
     }
@@ -75,21 +69,21 @@ final class HandshakeState {
         return symmetric.handshakeHash();
     }
 
-    private byte[] mix(KeyPair own) {
-        byte[] key = X25519.bytes(own.getPublic());
+    private byte[] mix(KeyPair ephemeralKeys) {
+        byte[] key = X25519.bytes(ephemeralKeys.getPublic());
         mix(key);
         return key;
     }
 
     private void mixRemoteKey(byte[] message) throws GeneralSecurityException {
         if (message.length < OVERHEAD) {
-            throw new GeneralSecurityException("too short");
+            throw new GeneralSecurityException("The handshake message is too short");
         }
         remotePublicKey = Arrays.copyOf(message, X25519.LENGTH);
         mix(remotePublicKey);
     }
 
-    /** With a pre-shared key a public one is mixed into the keys, too (9.2). */
+    /** Mixes a public key into the hash and also into the keys, as patterns with a pre-shared key require (section 9.2). */
     private void mix(byte[] publicKey) {
         symmetric.mixHash(publicKey);
         symmetric.mixKey(publicKey);

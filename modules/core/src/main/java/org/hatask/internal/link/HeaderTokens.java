@@ -3,12 +3,15 @@ package org.hatask.internal.link;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads headers that hold lists of tokens. A class of its own, as each of both servers runs where the other's cannot be loaded. */
+/**
+ * Reads HTTP headers that contain lists of tokens. A separate class, because the servlet server and the reactive server must each work
+ * without the other's dependencies.
+ */
 final class HeaderTokens {
 
     private HeaderTokens() {}
 
-    /** @param lines all lines of the header */
+    /** Returns whether any line of a header contains the token, ignoring case. */
     static boolean contain(List<String> lines, String token) {
         return lines.stream().flatMap(line -> Stream.of(line.split(","))).anyMatch(value -> value.trim()
                 .equalsIgnoreCase(token));

@@ -2,10 +2,10 @@ package org.hatask.internal.link;
 
 import java.time.Duration;
 
-/** When to give a sign of life, and whether this process itself was asleep. Owned by the timer's thread. */
+/** Decides when the next heartbeat is due, and detects pauses of this process. Owned by the link timer thread. */
 final class HeartbeatSchedule {
 
-    /** Ticks per interval: how much later than the limit a silent peer may be found out. */
+    /** A heartbeat timeout is detected at most one tick late. */
     private static final int TICKS_PER_INTERVAL = 4;
 
     private final long intervalNanos;
@@ -23,8 +23,8 @@ final class HeartbeatSchedule {
     }
 
     /**
-     * Whether this tick is late by more than an interval. Such a process was paused (stopped, swapped out, a long collection)
-     * and could not hear its peers either, so their silence means nothing. To be asked once per tick.
+     * Returns whether this tick is late by more than one interval. The process was then paused, for example by a long garbage
+     * collection, and could not receive heartbeats, so missing heartbeats prove nothing. Must be called once per tick.
      */
     boolean wasPaused(long now) {
         long late = now - lastTick - periodNanos();
@@ -32,7 +32,7 @@ final class HeartbeatSchedule {
         return late > intervalNanos;
     }
 
-    /** Whether to give a sign of life now. */
+    /** Returns whether a heartbeat is due, and if so schedules the next heartbeat. */
     boolean isDue(long now) {
         if (now - nextBeat < 0) {
             return false;

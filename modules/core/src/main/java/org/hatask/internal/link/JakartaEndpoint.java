@@ -8,39 +8,37 @@ import jakarta.websocket.Session;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 
-/** Joins a session of a Jakarta WebSocket container, accepted or opened, to our end of it. Public for Jetty, which wants it so. */
+/** Forwards the events of a Jakarta WebSocket session to a {@link LinkEndpoint}. Public because Jetty requires public endpoints. */
 public final class JakartaEndpoint extends Endpoint {
 
     private final LinkEndpoint endpoint;
     private final Executor closer;
 
-    /**
-     * @param closer where to close the session, as containers block there
-     */
-    JakartaEndpoint(LinkEndpoint end, Executor closer) {
-        this.endpoint = end;
+    /** Creates an adapter that closes the session on {@code closer}, because closing blocks in servlet containers. */
+    JakartaEndpoint(LinkEndpoint endpoint, Executor closer) {
+        this.endpoint = endpoint;
         this.closer = closer;
     }
 
     @Override
-    public void onOpen(Session opened, EndpointConfig config) {
-        opened.setMaxIdleTimeout(0);
-        opened.setMaxBinaryMessageBufferSize(Outbox.MAX_MESSAGE);
-        // For containers that keep a closing session until the peer has agreed to it: Tomcat, 30 s by default.
-        opened.getUserProperties().put("org.apache.tomcat.websocket.SESSION_CLOSE_TIMEOUT", 1000L);
-        opened.getUserProperties().put("org.apache.tomcat.websocket.BLOCKING_SEND_TIMEOUT", 1000L);
-        opened.addMessageHandler(ByteBuffer.class, (MessageHandler.Partial<ByteBuffer>) endpoint::onBinary);
-        opened.addMessageHandler(String.class, (MessageHandler.Partial<String>) (text, last) -> endpoint.onText());
-        endpoint.onOpen(new WebSocketWire(opened, closer));
+    public void onOpen(Session session, EndpointConfig config) {
+        session.setMaxIdleTimeout(0);
+        session.setMaxBinaryMessageBufferSize(Outbox.MAX_MESSAGE);
+        // By default, Tomcat keeps a closing session for 30 s while waiting for the peer's close frame.
+        session.getUserProperties().put("org.apache.tomcat.websocket.SESSION_CLOSE_TIMEOUT", 1000L);
+        session.getUserProperties().put("org.apache.tomcat.websocket.BLOCKING_SEND_TIMEOUT", 1000L);
+        session.addMessageHandler(ByteBuffer.class, (MessageHandler.Partial<ByteBuffer>) endpoint::onBinary);
+        session.addMessageHandler(String.class, (MessageHandler.Partial<String>) (text, last) -> endpoint.onText());
+        endpoint.onOpen(new WebSocketWire(session, closer));
     }
 
     @Override
-    public void onClose(Session closed, CloseReason reason) {
+    public void onClose(Session session, CloseReason reason) {
         endpoint.onClose(reason.getCloseCode().getCode());
     }
 
     @Override
-    public void onError(Session broken, Throwable problem) {
+    public void onError(Session session, Throwable problem) {
         endpoint.onError(problem);
     }
 }

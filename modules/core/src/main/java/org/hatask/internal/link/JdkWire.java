@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wire over a WebSocket of the Java platform, which takes one message at a time: so each is handed over when the one before is
- * sent. The lock guards the last one.
+ * A wire over the JDK's WebSocket client. The client allows only one outstanding send, so each send is chained to the previous send.
+ * {@code lock} guards {@code lastSend}.
  */
 final class JdkWire implements Wire {
 
-    /** Longest wait for the peer to agree to the end. */
+    /** The longest wait for the peer's close frame. */
     private static final long CLOSE_SECONDS = 1;
 
     private final WebSocket socket;
@@ -38,7 +38,8 @@ final class JdkWire implements Wire {
     @Override
     public void close(CloseCode code) {
         if (socket.isInputClosed() && socket.isOutputClosed()) {
-            socket.abort(); // Nobody is left to tell, and this thread may have other links to read.
+            socket.abort(); // Both directions are closed. Return quickly, because this thread may also read other
+            // links.
             return;
         }
         socket.sendClose(clientCloseCode(code), "");
@@ -47,7 +48,7 @@ final class JdkWire implements Wire {
                 .execute(socket::abort);
     }
 
-    /** The platform lets clients send only some; the rest all say that this end wants no more of it. */
+    /** Maps the code to one of the few codes that the JDK allows a client to send. */
     private static int clientCloseCode(CloseCode code) {
         return switch (code) {
             case NORMAL_CLOSURE, GOING_AWAY -> code.number();

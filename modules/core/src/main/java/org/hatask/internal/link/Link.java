@@ -20,29 +20,30 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One authenticated connection to one process, used in both directions. It begins after the handshake and ends once, by
- * {@link #close}: own calls that wait for an answer are then judged, calls of the peer go on and their answers are kept for a
- * while in {@link ServedCalls}, for the peer to ask.
+ * An authenticated connection to one peer, which carries calls in both directions.
  *
- * <p>Incoming messages are handled on the thread that reads the connection, which nothing here blocks; everything else may come from
- * any thread.
+ * <p>A link is created after the handshake and is closed once. Closing completes this node's pending calls as not sent or unknown. The
+ * peer's calls keep running, and {@link ServedCalls} caches their responses so that the peer can query them over another link.
+ *
+ * <p>The thread that reads the connection handles all incoming messages and never blocks. All other methods may run on any thread.
  */
 final class Link {
 
     private static final Logger log = LoggerFactory.getLogger(Link.class);
 
     /**
-     * How much longer silence is tolerated on an accepted link: it is read on the container's request threads, so that
-     * silence there may mean that this node is busy. It still ends, as two busy nodes could wait for each other for ever.
+     * Multiplies the heartbeat timeout of an accepted link. The web server's request threads read such a link, so missing heartbeats
+     * may only mean that this node is busy. The timeout is still finite, because two busy nodes could otherwise deadlock.
      */
     private static final int ACCEPTED_TIMEOUT_FACTOR = 4;
 
-    /** How long a peer stays away whose bytes there is no room for: to send many again costs both sides a lot. */
+    /** The retry delay for a call that exceeds the memory budget. Resending a large call is expensive for both nodes. */
     private static final int BUSY_RETRY_AFTER_MILLIS = 100;
 
     private final Handshake.PeerId peer;
@@ -65,13 +66,13 @@ final class Link {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean pollPending = new AtomicBoolean();
 
-    /** Calls that are not served any more, and whose answer is not in the outbox yet. */
+    /** The number of calls that were removed from {@code serving} but whose response is not yet in the outbox. */
     private final AtomicInteger responsesInProgress = new AtomicInteger();
 
-    /** The large frame that is coming; belongs to the thread that reads. */
+    /** The partly received frame. Owned by the reading thread. */
     private @Nullable FragmentedFrame incomingFrame;
 
-    /** Bytes for which room was taken for it: they are given back by whoever sets this to 0. */
+    /** The bytes reserved for {@code incomingFrame}. The thread that resets this value to 0 must release them. */
     private final AtomicInteger reservedForIncomingFrame = new AtomicInteger();
 
     private volatile long lastReceivedNanos;
@@ -81,32 +82,32 @@ final class Link {
     private volatile @Nullable NodeReport report;
     private volatile @Nullable ReceivedHeartbeat lastHeartbeat;
 
-    /** The peer's last pulse: its own time, and when it came by that of this end. */
+    /** The peer's timestamp in its last heartbeat, and the arrival time on this link's clock. */
     private record ReceivedHeartbeat(long sent, long atNanos) {}
 
-    /** Hears of a link; called on whatever thread finds out, must not block. */
+    /** Receives the events of a link on any thread. Must not block. */
     interface LinkListener {
 
         /**
-         * The link cannot be used any more. Called before its pending calls are judged.
+         * Reports that the link is closed. Called before the pending calls of the link are completed.
          *
-         * @param silent whether the peer gave no sign of life, rather than the connection having ended
+         * @param timedOut whether the cause is a heartbeat timeout
          */
-        void onClosed(Link link, boolean silent);
+        void onClosed(Link link, boolean timedOut);
 
-        /** The peer takes no calls any more. */
+        /** Reports that the peer accepts no new calls. */
         void onGoAway(Link link);
 
-        /** The peer reported on itself. */
+        /** Delivers the report from a heartbeat of the peer. */
         void onReport(Link link, NodeReport report);
 
-        /** How long it took to the peer and back. */
+        /** Delivers a measured round-trip time. */
         void onRoundTrip(Link link, Duration roundTrip);
 
-        /** The peer waits for {@link #sendStatistics}; not told again before that. */
+        /** Reports that the peer requests statistics. Not called again until {@link Link#sendStatistics} has run. */
         default void onPoll(Link link) {}
 
-        /** The peer has answered a poll. */
+        /** Delivers the peer's response to a poll. */
         default void onStatistics(Link link, byte[] statistics) {}
     }
 
@@ -114,7 +115,7 @@ final class Link {
             Handshake.Agreement agreement,
             boolean dialled,
             Wire wire,
-            LinkMemoryBudget.PeerAccount backlog,
+            LinkMemoryBudget.PeerAccount memory,
             Executor writer,
             LinkSettings settings,
             ArgumentCodec codec,
@@ -126,15 +127,15 @@ final class Link {
         this.dialled = dialled;
         this.wire = wire;
         this.cipher = agreement.receive();
-        this.memory = backlog;
+        this.memory = memory;
         this.settings = settings;
         this.codec = codec;
         this.receiver = receiver;
         this.served = served;
         this.listener = listener;
         this.nanoTime = nanoTime;
-        this.outbox = new Outbox(wire, agreement.send(), backlog, writer, problem -> {
-            log.debug("Sending to {}: {}", peer.nodeId(), problem.toString());
+        this.outbox = new Outbox(wire, agreement.send(), memory, writer, problem -> {
+            log.debug("Failed to send to node {}; closing the link: {}", peer.nodeId(), problem.toString());
             close(CloseCode.GOING_AWAY, "the connection to " + peer.nodeId() + " broke");
         });
         this.createdNanos = nanoTime.getAsLong();
@@ -146,7 +147,7 @@ final class Link {
         return peer;
     }
 
-    /** Whether this node opened it. */
+    /** Returns whether this node opened the link. */
     boolean isDialled() {
         return dialled;
     }
@@ -159,16 +160,16 @@ final class Link {
         return goAwayReceived;
     }
 
-    // --- own calls
+    // --- outgoing calls
 
-    /** Sends a call and completes its outcome, sooner or later. */
+    /** Sends a call without blocking. The call's outcome completes when the response arrives, sending fails or the link closes. */
     void call(PendingCall call) {
         long id = call.id();
         byte[] frame;
         try {
             frame = FrameCodec.encode(call.frame(true));
             if (isTooLarge(frame)) {
-                frame = FrameCodec.encode(call.frame(false)); // Better untraced than not at all.
+                frame = FrameCodec.encode(call.frame(false)); // Drop the trace headers rather than the call.
             }
         } catch (IllegalArgumentException e) {
             call.outcome()
@@ -188,20 +189,21 @@ final class Link {
         lastUsedNanos = nanoTime.getAsLong();
         pending.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
-        // A container's side breaks the connection when its thread is interrupted, as a caller's may be at any time.
+        // Only a dialled link is written on the caller's thread. A servlet container breaks the connection if the
+        // writing thread is
+        // interrupted.
         Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
         if (offer != Outbox.OfferResult.ACCEPTED) {
             if (pending.remove(id) != null) {
                 call.completeNotSent(
                         offer == Outbox.OfferResult.FULL
                                 ? "link to " + peer.nodeId() + " is congested: " + settings.sendQueueSize()
-                                        + " bytes wait to be sent"
+                                        + " bytes are waiting to be sent"
                                 : "the connection to " + peer.nodeId() + " is closed");
             }
             return;
         }
-        // Whoever completes the outcome from outside, by cancelling it or by a time-out, does not want the answer any
-        // more.
+        // If the call is still pending, the caller has cancelled it or timed out. Notify the peer.
         call.outcome().whenComplete((outcome, error) -> {
             if (pending.remove(id) != null) {
                 byte[] cancel = FrameCodec.encode(new Frame.Cancel(id));
@@ -214,25 +216,25 @@ final class Link {
         });
     }
 
-    private void onResponse(Frame.CallResponse answer) {
-        PendingCall call = pending.remove(answer.correlationId());
+    private void onResponse(Frame.CallResponse response) {
+        PendingCall call = pending.remove(response.correlationId());
         lastUsedNanos = nanoTime.getAsLong();
         if (call == null) {
-            log.debug("An answer of {} that nobody waits for", peer.nodeId());
+            log.debug("Ignoring a response from node {}, because the call is no longer pending", peer.nodeId());
             return;
         }
-        call.outcome().complete(toOutcome(call.attempt().task(), answer));
+        call.outcome().complete(toOutcome(call.attempt().task(), response));
     }
 
-    private Outcome toOutcome(TaskDefinition task, Frame.CallResponse answer) {
-        if (answer instanceof Frame.Result result) {
+    private Outcome toOutcome(TaskDefinition task, Frame.CallResponse response) {
+        if (response instanceof Frame.Result result) {
             return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, result.json()));
-        } else if (answer instanceof Frame.Error error) {
+        } else if (response instanceof Frame.Error error) {
             return new Outcome.Undecoded(Outcome.OutcomeKind.FAILED, () -> readError(task, error.json()));
-        } else if (answer instanceof Frame.Refused refused) {
+        } else if (response instanceof Frame.Refused refused) {
             return new Outcome.Refused(
                     refused.refusal(), refused.message(), Duration.ofMillis(refused.retryAfterMillis()));
-        } else if (answer instanceof Frame.Unknown unknown) {
+        } else if (response instanceof Frame.Unknown unknown) {
             return new Outcome.Unknown(unknown.message(), unknown.cause(), 0);
         }
         return new Outcome.Cancelled();
@@ -247,7 +249,7 @@ final class Link {
             return new Outcome.Succeeded(
                     null,
                     new TaskResultException(
-                            "Task " + task + " was executed, but reading what it returned fails",
+                            "Task " + task + " was executed, but its result could not be deserialized",
                             task.name(),
                             null,
                             null,
@@ -263,14 +265,14 @@ final class Link {
         }
     }
 
-    // --- what comes in, on the reading thread
+    // --- incoming messages, on the reading thread
 
-    /** Something came, if only a part of a message: the peer lives. */
+    /** Records that data has arrived. Even an incomplete message shows that the peer is alive. */
     void recordActivity() {
         lastReceivedNanos = nanoTime.getAsLong();
     }
 
-    /** Handles a whole message. The buffer is the caller's again afterwards. */
+    /** Decrypts and handles a complete message. The caller may reuse the buffer afterwards. */
     void onMessage(ByteBuffer message) {
         recordActivity();
         if (closed.get()) {
@@ -279,13 +281,14 @@ final class Link {
         try {
             onMessage(FrameCodec.decodeAll(cipher.decrypt(message)));
         } catch (GeneralSecurityException e) {
-            closeMalformed(new MalformedFrameException("a message that is not the next one of its own"));
+            closeMalformed(new MalformedFrameException(
+                    "a message that failed decryption (modified, replayed or out of order)"));
         } catch (MalformedFrameException e) {
             closeMalformed(e);
         }
     }
 
-    /** Handles frames of a message that has been opened. */
+    /** Handles the frames of a decrypted message. */
     void onMessage(List<Frame> frames) {
         try {
             for (Frame frame : frames) {
@@ -297,7 +300,7 @@ final class Link {
     }
 
     private void closeMalformed(MalformedFrameException e) {
-        log.warn("Closing the link to {}: it sent {}", peer.nodeId(), e.getMessage());
+        log.warn("Closing the link to {} after a protocol error: the peer sent {}", peer.nodeId(), e.getMessage());
         close(CloseCode.PROTOCOL_ERROR, "the link to " + peer.nodeId() + " was closed: protocol error");
     }
 
@@ -311,12 +314,12 @@ final class Link {
             }
         } else if (frame instanceof Frame.Ask ask) {
             lastUsedNanos = nanoTime.getAsLong();
-            byte[] known = served.queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
-            if (known != null) {
-                send(known);
+            byte[] cachedResponse = served.queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
+            if (cachedResponse != null) {
+                send(cachedResponse);
             }
-        } else if (frame instanceof Frame.CallResponse answer) {
-            onResponse(answer);
+        } else if (frame instanceof Frame.CallResponse response) {
+            onResponse(response);
         } else if (frame instanceof Frame.Cancel cancel) {
             Frame.Call call = serving.get(cancel.correlationId());
             if (call != null) {
@@ -332,8 +335,8 @@ final class Link {
             }
         } else if (frame instanceof Frame.Statistics statistics) {
             listener.onStatistics(this, statistics.json());
-        } else if (frame instanceof Frame.Fragment part) {
-            onFragment(part);
+        } else if (frame instanceof Frame.Fragment fragment) {
+            onFragment(fragment);
         } else if (frame instanceof Frame.GoAway) {
             goAwayReceived = true;
             listener.onGoAway(this);
@@ -341,35 +344,35 @@ final class Link {
         } else if (frame instanceof Frame.GoAwayAck) {
             goAwayAcknowledged = true;
         } else {
-            throw new MalformedFrameException("a frame out of place");
+            throw new MalformedFrameException("an unexpected frame");
         }
     }
 
-    private void onFragment(Frame.Fragment part) throws MalformedFrameException {
+    private void onFragment(Frame.Fragment fragment) throws MalformedFrameException {
         FragmentedFrame current = incomingFrame;
         if (current == null) {
-            current = FragmentedFrame.start(part.bytes(), settings.maxMessageSize(), this::reserveMemory);
+            current = FragmentedFrame.start(fragment.bytes(), settings.maxMessageSize(), this::reserveMemory);
         }
-        incomingFrame = part.last() ? null : current;
-        Frame whole = current.add(part);
-        int kept = part.last() ? reservedForIncomingFrame.getAndSet(0) : 0;
-        if (kept == 0) {
-            return; // There is more to come, there was no room, or the link was closed in between.
+        incomingFrame = fragment.last() ? null : current;
+        Frame whole = current.add(fragment);
+        int reservedBytes = fragment.last() ? reservedForIncomingFrame.getAndSet(0) : 0;
+        if (reservedBytes == 0) {
+            return; // The frame is incomplete or discarded, or the link has been closed.
         }
         if (whole instanceof Frame.Call call) {
-            serve(call, kept);
+            serve(call, reservedBytes);
             return;
         }
         try {
             handle(Objects.requireNonNull(whole));
         } finally {
-            memory.release(kept);
+            memory.release(reservedBytes);
         }
     }
 
     private boolean reserveMemory(boolean isCall, long correlationId, int length) {
         if (!isCall && pending.containsKey(correlationId)) {
-            memory.forceReserve(length); // It is waited for, and comes once.
+            memory.forceReserve(length); // An awaited response is never refused, because it is sent only once.
         } else if (!memory.tryReserve(length)) {
             if (isCall) {
                 refuseOverBudget(correlationId);
@@ -384,88 +387,88 @@ final class Link {
     }
 
     private void releaseIncomingFrame() {
-        int kept = reservedForIncomingFrame.getAndSet(0);
-        if (kept > 0) {
-            memory.release(kept);
+        int reservedBytes = reservedForIncomingFrame.getAndSet(0);
+        if (reservedBytes > 0) {
+            memory.release(reservedBytes);
         }
     }
 
     private void refuseOverBudget(long id) {
-        String reason = "what waits there takes all the memory it may (ha.link.max-waiting)";
+        String reason = "the node's memory limit for pending calls is reached (ha.link.max-waiting)";
         send(FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, BUSY_RETRY_AFTER_MILLIS, reason)));
     }
 
-    /** @param kept bytes for which room was taken, until it is answered */
-    private void serve(Frame.Call call, int kept) throws MalformedFrameException {
-        boolean begun = false;
+    /** Executes a call of the peer, and releases {@code reservedBytes} when the call has finished or is refused. */
+    private void serve(Frame.Call call, int reservedBytes) throws MalformedFrameException {
+        boolean registered = false;
         try {
-            begun = register(call);
+            registered = register(call);
         } finally {
-            if (!begun) {
-                memory.release(kept);
+            if (!registered) {
+                memory.release(reservedBytes);
             }
         }
-        if (begun) {
+        if (registered) {
             long id = call.correlationId();
-            receiver.receive(call, peer.nodeId(), answer -> {
-                byte[] frame = encode(answer);
-                Link waiting = served.complete(peer, id, frame, nanoTime.getAsLong());
-                memory.release(kept);
-                waiting.sendResponse(id, frame);
+            receiver.receive(call, peer.nodeId(), response -> {
+                byte[] frame = encode(response);
+                Link responseLink = served.complete(peer, id, frame, nanoTime.getAsLong());
+                memory.release(reservedBytes);
+                responseLink.sendResponse(id, frame);
             });
         }
     }
 
-    /** Whether it is to be executed; else it is answered. */
+    /** Registers a call of the peer. Returns false if the call was refused and must not be executed. */
     private boolean register(Frame.Call call) throws MalformedFrameException {
         long id = call.correlationId();
         if (serving.putIfAbsent(id, call) != null) {
-            throw new MalformedFrameException("a correlation id that is in use");
+            throw new MalformedFrameException("the correlation id of a running call");
         }
         lastUsedNanos = nanoTime.getAsLong();
         if (serving.size() > settings.maxServed()) {
-            String reason = "more than " + settings.maxServed() + " calls of this node are under way over one link";
+            String reason = "more than " + settings.maxServed() + " calls from this node are in progress on one link";
             sendResponse(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
             return false;
         }
-        ServedCalls.RegistrationResult arrival = served.register(peer, call, this);
-        if (arrival == ServedCalls.RegistrationResult.DUPLICATE) {
+        ServedCalls.RegistrationResult registration = served.register(peer, call, this);
+        if (registration == ServedCalls.RegistrationResult.DUPLICATE) {
             throw new MalformedFrameException("a correlation id that was used before");
         }
-        if (arrival == ServedCalls.RegistrationResult.DENIED) {
+        if (registration == ServedCalls.RegistrationResult.DENIED) {
             sendResponse(id, ServedCalls.notReceived(id));
         }
-        return arrival == ServedCalls.RegistrationResult.NEW;
+        return registration == ServedCalls.RegistrationResult.NEW;
     }
 
-    /** A call that came over another link is answered over this one; called under the lock of {@link ServedCalls}. */
+    /** Takes over the response to a call that arrived over another link. Called under the lock of {@link ServedCalls}. */
     void attachCall(Frame.Call call) {
         serving.put(call.correlationId(), call);
     }
 
-    /** The call is answered over another link; called under the lock of {@link ServedCalls}. */
+    /** Gives up a call whose response now goes over another link. Called under the lock of {@link ServedCalls}. */
     void detachCall(Frame.Call call) {
         serving.remove(call.correlationId());
     }
 
-    private byte[] encode(Frame.CallResponse answer) {
-        byte[] frame = FrameCodec.encode(answer);
+    private byte[] encode(Frame.CallResponse response) {
+        byte[] frame = FrameCodec.encode(response);
         if (!isTooLarge(frame)) {
             return frame;
         }
         return FrameCodec.encode(new Frame.Result(
-                answer.correlationId(),
-                codec.writeLostResult(tooLargeMessage("What the task returned", frame.length))));
+                response.correlationId(),
+                codec.writeLostResult(tooLargeMessage("The result of the task", frame.length))));
     }
 
-    /** Sends the answer of a call of the peer; comes from the executor's threads. */
+    /** Sends the response to a call of the peer. Usually runs on an executor thread. */
     private void sendResponse(long id, byte[] frame) {
         responsesInProgress.incrementAndGet();
         try {
             serving.remove(id);
             lastUsedNanos = nanoTime.getAsLong();
             if (send(frame, true) == Outbox.OfferResult.CLOSED) {
-                log.debug("The answer to {} is dropped: its link is closed", peer.nodeId());
+                log.debug("Could not send a response to node {}, because the link is closed", peer.nodeId());
             }
         } finally {
             responsesInProgress.decrementAndGet();
@@ -476,13 +479,13 @@ final class Link {
         return frame.length > settings.maxMessageSize();
     }
 
-    private String tooLargeMessage(String what, int length) {
-        return what + " would be " + length + " bytes on the link to " + peer.nodeId()
+    private String tooLargeMessage(String subject, int length) {
+        return subject + " would take " + length + " bytes on the link to " + peer.nodeId()
                 + "; raise ha.link.max-message-size (" + settings.maxMessageSize()
                 + ") on all nodes or pass less data.";
     }
 
-    // --- signs of life and end
+    // --- control frames, heartbeats and closing
 
     void send(Frame frame) {
         send(FrameCodec.encode(frame));
@@ -496,21 +499,22 @@ final class Link {
         return 4L * settings.sendQueueSize();
     }
 
-    /** Answers and signals are not refused for a full box, as nobody could retry them; a box far over its limit is hopeless. */
+    /**
+     * Queues a response or a control frame. These frames cannot be retried, so they have a higher queue limit than calls. If even that
+     * limit is exceeded, the peer has stopped reading, and the link is closed.
+     */
     private Outbox.OfferResult send(byte[] frame, boolean directly) {
         Outbox.OfferResult offer = outbox.offer(frame, null, responseQueueLimit(), directly);
         if (offer == Outbox.OfferResult.FULL) {
-            log.warn("Closing the link to {}: it does not take its answers", peer.nodeId());
+            log.warn(
+                    "Closing the link to {}: the send queue is full, because the peer does not read its responses",
+                    peer.nodeId());
             close(CloseCode.GOING_AWAY, "the link to " + peer.nodeId() + " is congested");
         }
         return offer;
     }
 
-    /**
-     * Gives a sign of life.
-     *
-     * @param heartbeat what {@link FrameCodec#encodeHeartbeat} made
-     */
+    /** Adds this link's timestamps to the result of {@link FrameCodec#encodeHeartbeat} and sends the heartbeat. */
     void sendHeartbeat(byte[] heartbeat) {
         long now = ageNanos();
         ReceivedHeartbeat last = lastHeartbeat;
@@ -521,7 +525,7 @@ final class Link {
                         : new Frame.RoundTripTimestamps(now, last.sent(), now - last.atNanos())));
     }
 
-    /** What is too large is left out: the peer would close the link for it. */
+    /** Responds to a poll. Skips statistics that exceed the size limit, because the peer would close the link. */
     void sendStatistics(Supplier<byte[]> statistics) {
         try {
             byte[] frame = FrameCodec.encode(new Frame.Statistics(statistics.get()));
@@ -533,76 +537,80 @@ final class Link {
         }
     }
 
-    /** Since it was established, in nanoseconds, and more than 0. */
+    /** Returns the nanoseconds since the link was established. The result is always positive. */
     private long ageNanos() {
         return nanoTime.getAsLong() - createdNanos + 1;
     }
 
-    /** On the reading thread. The figures are the peer's: what cannot be is not believed. */
-    private void measureRoundTrip(Frame.RoundTripTimestamps pulse) {
+    /** Computes the round-trip time on the reading thread. The timestamps come from the peer, so impossible values are ignored. */
+    private void measureRoundTrip(Frame.RoundTripTimestamps timestamps) {
         long now = ageNanos();
-        lastHeartbeat = new ReceivedHeartbeat(pulse.sent(), now);
-        boolean isOurs = pulse.echo() > 0 && pulse.echo() <= now;
-        long atMost = now - pulse.echo();
-        if (isOurs && pulse.held() >= 0 && pulse.held() <= atMost) {
-            listener.onRoundTrip(this, Duration.ofNanos(atMost - pulse.held()));
+        lastHeartbeat = new ReceivedHeartbeat(timestamps.sent(), now);
+        boolean isValidEcho = timestamps.echo() > 0 && timestamps.echo() <= now;
+        long elapsed = now - timestamps.echo();
+        if (isValidEcho && timestamps.held() >= 0 && timestamps.held() <= elapsed) {
+            listener.onRoundTrip(this, Duration.ofNanos(elapsed - timestamps.held()));
         }
     }
 
-    /** Begins a new period of grace: this process was paused itself and could hear nothing. */
+    /** Restarts the heartbeat timeout after a pause of this process, during which no heartbeat could be received. */
     void resetHeartbeatTimeout(long now) {
         lastReceivedNanos = now;
     }
 
-    /** Closes the link if the peer has been silent for too long. */
+    /** Closes the link if no data has arrived within the heartbeat timeout. */
     void closeIfTimedOut(long now) {
         Duration limit = dialled
                 ? settings.heartbeatTimeout()
                 : settings.heartbeatTimeout().multipliedBy(ACCEPTED_TIMEOUT_FACTOR);
-        if (now - lastReceivedNanos > limit.toNanos() && end(dialled)) {
-            log.info("No sign of life from {} for {}: its link is closed", peer.nodeId(), text(limit));
-            end(CloseCode.GOING_AWAY, "no sign of life from " + peer.nodeId() + " for " + text(limit));
+        if (now - lastReceivedNanos > limit.toNanos() && markClosed(dialled)) {
+            log.info("No heartbeat from node {} for {}; closing the link", peer.nodeId(), Durations.format(limit));
+            releaseResources(
+                    CloseCode.GOING_AWAY, "no heartbeat from " + peer.nodeId() + " for " + Durations.format(limit));
         }
     }
 
-    /** Another link to this process is silent, so this one is not only slow to be read: closes it unless it has just spoken. */
+    /**
+     * Applies a shorter timeout after another link to the same peer has timed out. The peer is then the likely cause, not busy request
+     * threads on this node.
+     */
     void closeIfAlsoTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());
         if (now - lastReceivedNanos > limit.toNanos()) {
-            close(CloseCode.GOING_AWAY, "no sign of life from " + peer.nodeId());
+            close(CloseCode.GOING_AWAY, "no heartbeat from " + peer.nodeId());
         }
     }
 
-    /** Whether nothing has been called in either direction for so long, and nothing is under way. */
-    boolean isIdle(long now, Duration howLong) {
-        return pending.isEmpty() && serving.isEmpty() && now - lastUsedNanos > howLong.toNanos();
+    /** Returns whether no call is in progress, and no call was made in either direction during the given time. */
+    boolean isIdle(long now, Duration idleTime) {
+        return pending.isEmpty() && serving.isEmpty() && now - lastUsedNanos > idleTime.toNanos();
     }
 
-    /** Whether the peer has said that no call follows, and all before are answered. */
+    /** Returns whether the peer has acknowledged {@link Frame.GoAway} and all of the peer's calls have a response. */
     boolean isDrained() {
         return goAwayAcknowledged && serving.isEmpty() && responsesInProgress.get() == 0;
     }
 
-    /** Completes when nothing waits to be sent. */
+    /** Returns a future that completes when the outbox is empty or closed. */
     CompletableFuture<Void> flushed() {
         return outbox.flushed();
     }
 
     void close(CloseCode code, String reason) {
-        if (end(false)) {
-            end(code, reason);
+        if (markClosed(false)) {
+            releaseResources(code, reason);
         }
     }
 
-    private boolean end(boolean silent) {
+    private boolean markClosed(boolean timedOut) {
         if (!closed.compareAndSet(false, true)) {
             return false;
         }
-        listener.onClosed(this, silent);
+        listener.onClosed(this, timedOut);
         return true;
     }
 
-    private void end(CloseCode code, String reason) {
+    private void releaseResources(CloseCode code, String reason) {
         outbox.close();
         releaseIncomingFrame();
         for (Long id : pending.keySet()) {
@@ -615,12 +623,9 @@ final class Link {
                                         : new Outcome.NotSent(reason));
             }
         }
-        // Who waits goes on sooner: nothing goes out or comes in any more either way.
+        // Close the socket last, so that the waiting callers continue sooner. The link already sends and receives
+        // nothing.
         wire.close(code);
-    }
-
-    private static String text(Duration duration) {
-        return duration.toMillis() % 1000 == 0 ? duration.toSeconds() + " s" : duration.toMillis() + " ms";
     }
 
     LinkInfo info() {

@@ -71,7 +71,7 @@ final class LinkAcceptor {
         }
         switch (admission.admit(handshake.id())) {
             case REPLAYED -> {
-                warn(client, "it replayed the greeting of another node");
+                warn(client, "the peer replayed the greeting of another node");
                 throw UpgradeRefusedException.unauthenticated();
             }
             case FULL -> throw UpgradeRefusedException.tooManyHandshakes();
@@ -99,7 +99,7 @@ final class LinkAcceptor {
         for (AcceptedEndpoint endpoint : handshakes) {
             if (now - endpoint.deadlineNanos > 0) {
                 endpoint.release();
-                endpoint.reject(CloseCode.VIOLATED_POLICY, "it did not complete the handshake in time");
+                endpoint.reject(CloseCode.VIOLATED_POLICY, "the peer did not complete the handshake in time");
             }
         }
     }

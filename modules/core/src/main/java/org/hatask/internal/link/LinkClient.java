@@ -27,16 +27,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens connections, by the WebSocket client of the Java platform. Thread-safe; its lock guards the clients.
+ * Opens connections with the JDK's WebSocket client. Thread-safe; the monitor of this object guards the client pools.
  *
- * <p>A client has one thread, which waits for all of its connections. What comes is handled there and not handed to another, as
- * nothing that a link does with it takes long. The thread ends when its client is not used any more, also by itself.
+ * <p>Each HTTP client has one selector thread for all of its connections. Incoming messages are handled directly on that thread,
+ * because a link never blocks. The thread exits when its client is no longer referenced.
  */
 final class LinkClient implements Connector {
 
     private static final Logger log = LoggerFactory.getLogger(LinkClient.class);
 
-    /** Threads that read, each for a share of the connections. */
+    /** The maximum number of HTTP clients, and so of reading threads, per pool. */
     private static final int MAX_CLIENTS = 4;
 
     private final Duration connectTimeout;
@@ -44,7 +44,7 @@ final class LinkClient implements Connector {
     private ClientPool secured = new ClientPool(ClientTls.platformDefault());
     private int exhaustions = HeapGuard.exhaustions();
 
-    /** They know whom to trust, so each change of that needs others. */
+    /** HTTP clients with the same TLS settings. The settings of a client are fixed, so new settings need a new pool. */
     private static final class ClientPool {
 
         private final ClientTls tls;
@@ -60,32 +60,36 @@ final class LinkClient implements Connector {
         this.connectTimeout = connectTimeout;
     }
 
-    /** Each client has a context, and the platform's takes its time to read all whom it trusts. */
+    /**
+     * Returns settings for plain connections. Every client needs an SSL context, and the default context is slow to load its
+     * certificates.
+     */
     private static ClientTls emptyTrustStore() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(new KeyManager[0], new TrustManager[0], null);
             return new ClientTls(context, List.of(), false);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("TLS is part of every Java platform", e);
+            throw new IllegalStateException(
+                    "TLS is not available in this JVM; check the installed security providers", e);
         }
     }
 
-    /** One without TLS needs many classes. */
+    /** Creates the first client in advance, because loading its classes is slow. */
     @Override
     public void prepare() {
         client("ws", ClientTls.platformDefault());
     }
 
     @Override
-    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
+    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
             throws InterruptedException, ExecutionException, ConnectException {
         HttpClient client = client(uri.getScheme(), tls);
         CompletableFuture<WebSocket> opening = client.newWebSocketBuilder()
                 .subprotocols(LinkServer.SUBPROTOCOL)
                 .header(Handshake.HEADER, greeting)
                 .connectTimeout(connectTimeout)
-                .buildAsync(uri, new SocketListener(end));
+                .buildAsync(uri, new SocketListener(endpoint));
         try {
             opening.get();
         } catch (InterruptedException e) {
@@ -112,8 +116,8 @@ final class LinkClient implements Connector {
     }
 
     /**
-     * The platform's client takes several milliseconds to say that nobody listens, and hides whether the other machine refused the
-     * connection, which tells a dead process from a lost machine. A plain socket says it at once.
+     * Connects with a plain socket, unless a proxy is configured. The JDK's client needs several milliseconds to report a failure, and
+     * hides whether the connection was refused. Only a refusal distinguishes a dead process from an unreachable machine.
      */
     @Override
     public void probe(URI uri) throws ConnectException {
@@ -126,11 +130,11 @@ final class LinkClient implements Connector {
         } catch (ConnectException e) {
             throw e;
         } catch (IOException e) {
-            log.trace("{} does not open: {}", uri, e.toString());
+            log.trace("Probe of {} failed: {}", uri, e.toString());
         }
     }
 
-    /** Others come in by the application's web server. */
+    /** Does nothing, because the application's web server accepts the incoming connections. */
     @Override
     public void close() {}
 
@@ -173,13 +177,13 @@ final class LinkClient implements Connector {
         return builder.build();
     }
 
-    /** Hands on what comes. Called by one thread at a time. */
+    /** Forwards the events of a WebSocket to the endpoint. Called by one thread at a time. */
     private static final class SocketListener implements WebSocket.Listener {
 
         private final LinkEndpoint endpoint;
 
-        SocketListener(LinkEndpoint end) {
-            this.endpoint = end;
+        SocketListener(LinkEndpoint endpoint) {
+            this.endpoint = endpoint;
         }
 
         @Override

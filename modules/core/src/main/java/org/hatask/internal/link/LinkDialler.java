@@ -17,6 +17,7 @@ import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.link.Handshake.PeerId;
 import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +32,7 @@ final class LinkDialler {
 
     private static final Logger log = LoggerFactory.getLogger(LinkDialler.class);
 
-    /** High, because each machine that does not answer blocks a thread for the connect timeout. */
+    /** The maximum number of concurrent dials. High, because each unreachable machine blocks a thread for the connect timeout. */
     private static final int MAX_DIALS = 64;
 
     /** Receives the results of dials on any thread. Must not block. */
@@ -80,7 +81,7 @@ final class LinkDialler {
     /** Returns the WebSocket address at which the node with this HTTP address accepts links. */
     static URI linkUri(URI node) {
         if (!"http".equals(node.getScheme()) && !"https".equals(node.getScheme())) {
-            throw new IllegalArgumentException("a node's address begins with http: or https:");
+            throw new IllegalArgumentException("the address of a node must start with http: or https:");
         }
         // http becomes ws, and https becomes wss.
         return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + LinkServer.PATH);
@@ -99,7 +100,7 @@ final class LinkDialler {
         Dial dial = new Dial(target, peer);
         FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
         Runnable timeout = () -> {
-            dial.fail("no answer within " + timeoutMillis + " ms", DialFailure.OTHER);
+            dial.fail("no response within " + Durations.format(Duration.ofMillis(timeoutMillis)), DialFailure.OTHER);
             // A server that sends its response slowly could otherwise hold the thread indefinitely.
             connecting.cancel(true);
         };
@@ -136,7 +137,8 @@ final class LinkDialler {
                 ClientTls clientTls = tls.get();
                 if (clientTls.required() && !"https".equals(target.uri().getScheme())) {
                     onHandshakeFailed(
-                            "its address is without TLS, and ha.link.ssl.bundle is set here: set server.ssl there, too");
+                            "the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS; configure "
+                                    + "server.ssl on the peer");
                 } else if (!finished.get()) {
                     Handshake.Dialler started = identity.dial(target);
                     handshake = started;
@@ -180,7 +182,7 @@ final class LinkDialler {
 
         private void warn(String reason) {
             if (!finished.get() && !peer.isLeaving() && warnings.allows(PeerId.of(target), reason, System.nanoTime())) {
-                log.warn("No link to {}: {}", target, reason);
+                log.warn("Cannot open a link to {}: {}", target, reason);
             }
         }
 
@@ -189,7 +191,7 @@ final class LinkDialler {
                 return;
             }
             abandon(CloseCode.GOING_AWAY);
-            log.debug("No link to {}: {}", target, reason);
+            log.debug("Cannot open a link to {}: {}", target, reason);
             boolean refused = failure == DialFailure.REFUSED;
             if (refused) {
                 listener.dialRefused(target);

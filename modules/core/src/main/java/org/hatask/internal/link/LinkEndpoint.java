@@ -9,8 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Our end of a WebSocket, whatever library the socket is of: first the handshake, then the link. What reads the socket calls it
- * with one part of a message at a time, in order; {@link #abandon} comes from the timer, {@link #onClose} from anywhere.
+ * The local end of a WebSocket connection, independent of the WebSocket library. The endpoint first runs the handshake and then passes
+ * all messages to the {@link Link}.
+ *
+ * <p>The reading thread delivers the parts of messages in order. The link timer may call {@link #abandon}, and any thread may call
+ * {@link #onClose}. The monitor of this object guards the wire and the flags.
  */
 abstract class LinkEndpoint {
 
@@ -23,16 +26,16 @@ abstract class LinkEndpoint {
     private boolean socketClosed;
     private volatile @Nullable Link link;
 
-    /** The session is open and nothing has been said. */
+    /** Sends this side's first handshake message, if there is one. Called when the socket has opened. */
     void startHandshake(Wire wire) throws FailedException {}
 
-    /** The other side's message, with which the handshake is over. */
+    /** Verifies the peer's last handshake message and creates the link. */
     abstract Link completeHandshake(Wire wire, ByteBuffer message) throws FailedException;
 
-    /** The handshake failed; called at most once with a reason that matters, from any thread. */
+    /** Reports that the handshake failed. Called at most once by this class, on any thread. */
     abstract void onHandshakeFailed(String reason);
 
-    /** The socket is open. */
+    /** Starts the handshake on the opened socket. */
     final void onOpen(Wire created) {
         boolean tooLate;
         synchronized (this) {
@@ -51,9 +54,9 @@ abstract class LinkEndpoint {
     }
 
     /**
-     * A part of a binary message has come. The buffer is the caller's again afterwards.
+     * Handles a part of a binary message. The caller may reuse the buffer afterwards.
      *
-     * @param last whether the message ends with it
+     * @param last whether this part completes the message
      */
     final void onBinary(ByteBuffer part, boolean last) {
         Link established = link;
@@ -73,10 +76,10 @@ abstract class LinkEndpoint {
             }
         } catch (TooLargeException e) {
             if (established != null) {
-                log.warn("Closing the {}: it sent {}", established, e.getMessage());
-                established.close(CloseCode.TOO_BIG, established + " was closed: " + e.getMessage());
+                log.warn("Closing the {}: the peer sent {}", established, e.getMessage());
+                established.close(CloseCode.TOO_BIG, established + " was closed: the peer sent " + e.getMessage());
             } else {
-                reject(CloseCode.TOO_BIG, "its message is too large for a handshake");
+                reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
             }
         } catch (FailedException e) {
             reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
@@ -85,7 +88,7 @@ abstract class LinkEndpoint {
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
     final void onText() {
-        reject(CloseCode.CANNOT_ACCEPT, "it sent text");
+        reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
         Link established = link;
         if (established != null && textReceived.compareAndSet(false, true)) {
             log.warn("Closing the {}: the peer sent a text message, and the protocol allows only binary", established);
@@ -108,7 +111,7 @@ abstract class LinkEndpoint {
             tooLate = socketClosed;
         }
         if (tooLate) {
-            // Closed in between, so that closed() has not seen the link.
+            // The socket was closed during the handshake, so onClose() did not see the link.
             closeLink(created);
         }
     }
@@ -121,9 +124,9 @@ abstract class LinkEndpoint {
     }
 
     /**
-     * Closes a session whose handshake is not over.
+     * Closes the connection if the handshake is not complete.
      *
-     * @return whether this call did it
+     * @return whether this call closed the connection
      */
     final boolean abandon(CloseCode code) {
         Wire current;
@@ -141,9 +144,9 @@ abstract class LinkEndpoint {
     }
 
     /**
-     * The socket is closed. Only the first call counts.
+     * Handles the closing of the socket. Repeated calls have no effect.
      *
-     * @param code what the other end gave as the reason, by its number
+     * @param code the WebSocket status code that the peer sent
      */
     final void onClose(int code) {
         Link established;
@@ -159,8 +162,8 @@ abstract class LinkEndpoint {
         } else if (first) {
             onHandshakeFailed(
                     code == CloseCode.VIOLATED_POLICY.number()
-                            ? "it refused the handshake, its log says why"
-                            : "it closed the connection during the handshake");
+                            ? "the peer refused the handshake; see the peer's log for the reason"
+                            : "the peer closed the connection during the handshake");
         }
     }
 
@@ -168,8 +171,8 @@ abstract class LinkEndpoint {
         link.close(CloseCode.GOING_AWAY, "the connection to " + link.peer().nodeId() + " was closed");
     }
 
-    /** Something went wrong on the socket; if that was its end, {@link #onClose} comes as well. */
+    /** Logs a socket error. If the error ends the connection, {@link #onClose} is called as well. */
     final void onError(Throwable problem) {
-        log.debug("An error on a connection: {}", problem.toString());
+        log.debug("Error on a link connection: {}", problem.toString());
     }
 }

@@ -4,17 +4,17 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link as operators see it.
+ * A snapshot of one link, for status reports and metrics.
  *
- * @param nodeId id of the peer
- * @param incarnation incarnation of the peer
- * @param dialled whether this node opened it
- * @param since when it was established
- * @param pending own calls that wait for an answer
- * @param serving calls of the peer that are not answered yet
- * @param lastSeen when the last message came
- * @param leaving whether the peer said that it takes no calls any more
- * @param report what the peer said of itself with its last heartbeat, null before the first
+ * @param nodeId the id of the peer
+ * @param incarnation the incarnation of the peer
+ * @param dialled whether this node opened the link
+ * @param since when the link was established
+ * @param pending the number of this node's calls that are waiting for a response
+ * @param serving the number of the peer's calls that have no response yet
+ * @param lastSeen when data last arrived
+ * @param leaving whether the peer has announced that it accepts no new calls
+ * @param report the report from the peer's last heartbeat, or null before the first heartbeat
  */
 public record LinkInfo(
         String nodeId,

@@ -3,19 +3,23 @@ package org.hatask.internal.link;
 import org.hatask.internal.execute.FairShares;
 
 /**
- * Bytes that this node keeps for its peers: large frames that are still coming, calls until they are answered, and all that waits to
- * be sent. What a peer wants to add beyond its share is refused, so that whoever sends all it can leaves room for the others. Thread-safe.
+ * Limits the memory that this node uses for its peers: partly received frames, calls that have no response yet, and unsent frames. Each
+ * peer can reserve only a part of the budget, so a peer that floods this node cannot block the other peers. Thread-safe.
  */
 final class LinkMemoryBudget {
 
     private final FairShares kibibytes;
 
-    /** @param most bytes of one peer while no other has any; all together have twice as much at most */
-    LinkMemoryBudget(long most) {
-        this.kibibytes = new FairShares(toKibibytes(most));
+    /**
+     * Creates a budget.
+     *
+     * @param maxBytesPerPeer the limit for one peer while no other peer uses memory; all peers together can use twice as much
+     */
+    LinkMemoryBudget(long maxBytesPerPeer) {
+        this.kibibytes = new FairShares(toKibibytes(maxBytesPerPeer));
     }
 
-    /** Part of a peer, whatever its links are. */
+    /** Returns the account of a peer. All links of one node share an account. */
     PeerAccount account(Handshake.PeerId peer) {
         return new PeerAccount(peer.nodeId());
     }
@@ -24,7 +28,7 @@ final class LinkMemoryBudget {
         return (int) Math.min(bytes / 1024 + 1, Integer.MAX_VALUE);
     }
 
-    /** What is kept for one peer. */
+    /** The memory that is reserved for one peer. */
     final class PeerAccount {
 
         private final String peer;
@@ -33,12 +37,12 @@ final class LinkMemoryBudget {
             this.peer = peer;
         }
 
-        /** Whether there is room for so many more; they have to be {@linkplain #release given back}. */
+        /** Reserves memory if the budget allows, and returns whether it did. The caller must {@linkplain #release release} the memory. */
         boolean tryReserve(long bytes) {
             return kibibytes.tryAcquire(peer, toKibibytes(bytes));
         }
 
-        /** So many more are there, whether there is room for them or not. */
+        /** Reserves memory even if the budget is exhausted. */
         void forceReserve(long bytes) {
             kibibytes.forceAcquire(peer, toKibibytes(bytes));
         }

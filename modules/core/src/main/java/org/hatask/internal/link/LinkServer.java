@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts links at {@value #PATH}. A filter before all others, which answers every request itself and passes none on: the
- * link has its own authentication, and no security filter needs an opening for it.
+ * Accepts links at {@value #PATH} in servlet applications. This filter runs before all other filters and handles every request to the
+ * path itself. Links have their own authentication, so the application's security filters need no exception for the path.
  */
 public final class LinkServer implements Filter {
 
-    /** Where links are accepted, below the context path. */
+    /** The path at which links are accepted, relative to the context path. */
     public static final String PATH = "/ha/link";
 
     static final String SUBPROTOCOL = "ha.v1";
@@ -42,32 +42,32 @@ public final class LinkServer implements Filter {
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
             throws IOException, ServletException {
         HttpServletRequest http = (HttpServletRequest) request;
-        HttpServletResponse answer = (HttpServletResponse) response;
+        HttpServletResponse httpResponse = (HttpServletResponse) response;
         if (!"GET".equals(http.getMethod()) || !hasToken(http, "Upgrade", "websocket")) {
-            answer.setHeader("Upgrade", "websocket");
-            refuse(answer, 426);
+            httpResponse.setHeader("Upgrade", "websocket");
+            refuse(httpResponse, 426);
             return;
         }
         if (!hasToken(http, "Sec-WebSocket-Protocol", SUBPROTOCOL)) {
-            refuse(answer, HttpServletResponse.SC_BAD_REQUEST);
+            refuse(httpResponse, HttpServletResponse.SC_BAD_REQUEST);
             return;
         }
         if (!(http.getServletContext().getAttribute(ServerContainer.class.getName())
                 instanceof ServerContainer server)) {
-            // The node has said so when it started, and has told nobody to come here.
-            refuse(answer, HttpServletResponse.SC_SERVICE_UNAVAILABLE);
+            // The container has no WebSocket support. The node logged that at startup and does not advertise links.
+            refuse(httpResponse, HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             return;
         }
         try {
             LinkAcceptor.AcceptedEndpoint endpoint = acceptor.accept(
                     ClientAddress.of(http.getRemoteAddr()), http.getHeader(Handshake.HEADER), isSecured(http));
-            upgrade(http, answer, server, endpoint);
+            upgrade(http, httpResponse, server, endpoint);
         } catch (UpgradeRefusedException e) {
-            refuse(answer, e.status());
+            refuse(httpResponse, e.status());
         }
     }
 
-    /** Whether TLS ends in this server: only then does it know how the connection is encrypted. */
+    /** Returns whether TLS terminates in this server. The cipher suite is not set if a proxy terminates TLS. */
     private static boolean isSecured(HttpServletRequest request) {
         return request.getAttribute("jakarta.servlet.request.cipher_suite") != null;
     }
@@ -87,8 +87,8 @@ public final class LinkServer implements Filter {
             server.upgradeHttpToWebSocket(request, response, config, Map.of());
             upgraded = response.getStatus() < 400;
         } catch (DeploymentException | RuntimeException e) {
-            // The latter from Jetty, which would write a stack trace for every stranger.
-            log.debug("Upgrade failed: {}", e.toString());
+            // Jetty throws a RuntimeException, and would log a stack trace for every malformed request.
+            log.debug("WebSocket upgrade failed: {}", e.toString());
             refuse(response, HttpServletResponse.SC_BAD_REQUEST);
         } finally {
             if (!upgraded) {
@@ -97,12 +97,12 @@ public final class LinkServer implements Filter {
         }
     }
 
-    /** Short, and without the error page of the application. */
+    /** Sends an empty response and bypasses the application's error page. */
     private static void refuse(HttpServletResponse response, int status) {
         if (!response.isCommitted()) {
             response.setStatus(status);
             response.setContentLength(0);
-            // Whoever came to the wrong door, or too often, is not to keep a connection of the application.
+            // A rejected client must not keep one of the application's connections open.
             response.setHeader("Connection", "close");
         }
     }
@@ -111,7 +111,7 @@ public final class LinkServer implements Filter {
         return HeaderTokens.contain(Collections.list(request.getHeaders(header)), token);
     }
 
-    /** Gives the container the endpoint of this one request, and agrees to no extension: compression is a stranger's lever. */
+    /** Supplies the endpoint for one request. Rejects all extensions, because compression would let an attacker exhaust memory. */
     private static final class Configurator extends ServerEndpointConfig.Configurator {
 
         private final JakartaEndpoint endpoint;
@@ -132,7 +132,7 @@ public final class LinkServer implements Filter {
 
         @Override
         public boolean checkOrigin(@Nullable String origin) {
-            // The handshake decides, not a header.
+            // The handshake authenticates the peer, so the Origin header is irrelevant.
             return true;
         }
     }

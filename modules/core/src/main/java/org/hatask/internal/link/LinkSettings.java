@@ -1,23 +1,23 @@
 package org.hatask.internal.link;
 
 import java.time.Duration;
+import org.hatask.internal.text.Durations;
 
 /**
- * How links behave. The same values on every node are not required, but the smaller {@code maxMessageSize} of two nodes
- * decides what fits between them.
+ * The timeouts and limits of links. Nodes may use different values; the smaller {@code maxMessageSize} of two nodes then applies.
  *
- * @param connectTimeout longest time to connect and to prove to each other who one is
- * @param heartbeatInterval pause between two signs of life
- * @param missedHeartbeats a link is dead after this many intervals without any message
- * @param maxMessageSize largest call or answer in bytes ({@code ha.link.max-message-size})
- * @param sendQueueSize bytes that may wait for a slow peer before further calls to it are not sent; at least one message
- * @param maxWaiting bytes that this node keeps for one peer while no other needs any ({@code ha.link.max-waiting}); all peers
- *     together get twice as much. At least one message
- * @param departedIdle how long a link to a process that is no member any more may be idle before it is closed
- * @param maxHandshakes accepted connections that may be open while their handshake is not over
- * @param maxServed calls of a peer that may be under way over one link: far more than a node has threads and places for, so that one
- *     peer cannot fill the memory of a node that was given more of these
- * @param flushTimeout how long {@code close()} waits for what is queued to be sent
+ * @param connectTimeout the time limit for connecting and completing the handshake
+ * @param heartbeatInterval the time between two heartbeats
+ * @param missedHeartbeats the number of intervals without data after which a link is closed
+ * @param maxMessageSize the size limit of a call or a response, in bytes ({@code ha.link.max-message-size})
+ * @param sendQueueSize the bytes that may be queued for a slow peer before further calls fail as not sent; one message always fits
+ * @param maxWaiting the bytes that this node holds for one peer while no other peer uses memory ({@code ha.link.max-waiting}); all
+ *     peers together can use twice as much. At least {@code maxMessageSize}
+ * @param departedIdle the idle time after which a link to a former member is closed
+ * @param maxHandshakes the maximum number of accepted connections with an unfinished handshake
+ * @param maxServed the maximum number of concurrent calls from a peer on one link. The value is far above the usual executor capacity,
+ *     and protects the memory of a node whose executor has been configured much larger
+ * @param flushTimeout how long closing waits for queued frames to be sent
  */
 public record LinkSettings(
         Duration connectTimeout,
@@ -31,7 +31,7 @@ public record LinkSettings(
         int maxServed,
         Duration flushTimeout) {
 
-    /** Smallest {@code maxMessageSize}: below it not even an error would fit. */
+    /** The lower bound of {@code maxMessageSize}. An error response might not fit into a smaller message. */
     static final int MIN_MESSAGE_SIZE = 16 * 1024;
 
     public LinkSettings {
@@ -61,25 +61,28 @@ public record LinkSettings(
                 Duration.ofSeconds(1));
     }
 
-    /** A sixteenth of the heap, and so an eighth for all peers: what becomes of it takes up to six times as much. At least one message. */
+    /**
+     * Returns one sixteenth of the heap, but at least one message. All peers together can then use one eighth. The share is small
+     * because deserialized data takes up to six times as much memory.
+     */
     public static long defaultMaxWaiting(int maxMessageSize) {
         return Math.max(Runtime.getRuntime().maxMemory() / 16, maxMessageSize);
     }
 
-    /** A link without any message for this long is dead. */
+    /** Returns the time without any data after which a link is closed. */
     Duration heartbeatTimeout() {
         return heartbeatInterval.multipliedBy(missedHeartbeats);
     }
 
     private static void requirePositive(Duration value, String name) {
         if (value.isZero() || value.isNegative()) {
-            throw new IllegalArgumentException("ha.link." + name + " must be positive, not " + value);
+            throw new IllegalArgumentException("ha.link." + name + " must be positive, not " + Durations.format(value));
         }
     }
 
-    private static void requireAtLeast(long least, long value, String name) {
-        if (value < least) {
-            throw new IllegalArgumentException("ha.link." + name + " must be at least " + least + ", not " + value);
+    private static void requireAtLeast(long min, long value, String name) {
+        if (value < min) {
+            throw new IllegalArgumentException("ha.link." + name + " must be at least " + min + ", not " + value);
         }
     }
 }

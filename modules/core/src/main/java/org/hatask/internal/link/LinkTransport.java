@@ -233,14 +233,14 @@ public final class LinkTransport implements TaskTransport {
      */
     public CompletableFuture<byte[]> poll(Node target) {
         PeerLinks peer = registry.peer(PeerId.of(target));
-        CompletableFuture<byte[]> answer = peer.requestStatistics();
+        CompletableFuture<byte[]> response = peer.requestStatistics();
         Link open = peer.firstOpen();
         if (open != null) {
             open.send(new Frame.Poll());
         } else if (target.acceptsLinks()) {
             dialler.ensureLink(target, false);
         }
-        return answer;
+        return response;
     }
 
     /** Sets the source of this node's answers to {@link #poll}. The supplier is called on a link writer thread. */
@@ -307,8 +307,8 @@ public final class LinkTransport implements TaskTransport {
     private final class LinkEventRouter implements Link.LinkListener, LinkDialler.DialListener {
 
         @Override
-        public void onClosed(Link link, boolean silent) {
-            monitor.onLinkClosed(link, silent);
+        public void onClosed(Link link, boolean timedOut) {
+            monitor.onLinkClosed(link, timedOut);
             log.debug("Closed {}", link);
         }
 

@@ -1,6 +1,9 @@
 package org.hatask.internal.link;
 
-/** What came over the link is not of this protocol, or not authentic. The link is closed. The message echoes no input. */
+/**
+ * Signals that received data violates the protocol or is not authentic, which closes the link. The message completes the sentence "the
+ * peer sent ..." and contains no input from the peer.
+ */
 final class MalformedFrameException extends Exception {
 
     MalformedFrameException(String message) {

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Connects nodes that live in one process, without a socket: all else of their links is as between machines. What can happen to a node's
- * network is its {@link MemoryPort}'s. Thread-safe.
+ * Connects nodes within one JVM without sockets. The links use the same handshake and protocol as links between machines. Each node has
+ * a {@link MemoryPort}, which can simulate network failures. Thread-safe.
  */
 public final class MemoryNetwork {
 
@@ -23,7 +23,7 @@ public final class MemoryNetwork {
         this.keys = ClusterKeys.of(key);
     }
 
-    /** By which its nodes know each other, and nobody else anybody. */
+    /** Returns the random cluster key that all nodes of this network share. */
     public ClusterKeys keys() {
         return keys;
     }

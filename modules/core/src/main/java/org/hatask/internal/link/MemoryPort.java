@@ -14,7 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.hatask.internal.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
 
-/** Where a node is joined to a {@link MemoryNetwork}, and can be cut off from it. Thread-safe. */
+/** Attaches one node to a {@link MemoryNetwork}, and can disconnect the node to simulate a network failure. Thread-safe. */
 public final class MemoryPort implements Connector {
 
     private static final ClientAddress LOOPBACK = ClientAddress.of("127.0.0.1");
@@ -22,7 +22,7 @@ public final class MemoryPort implements Connector {
     private final MemoryNetwork network;
     private final ExecutorService reader = Executors.newSingleThreadExecutor(new DaemonThreads("ha-link-memory-"));
 
-    /** The ends of connections that are here. */
+    /** This node's ends of the open connections. */
     private final Set<MemoryWire> wires = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable LinkAcceptor acceptor;
@@ -32,7 +32,7 @@ public final class MemoryPort implements Connector {
         this.network = network;
     }
 
-    /** From now on others can come in. */
+    /** Starts accepting connections from other nodes. */
     void serve(LinkAcceptor links) {
         acceptor = links;
         network.add(this);
@@ -43,23 +43,23 @@ public final class MemoryPort implements Connector {
         return links != null && links.uri().equals(uri);
     }
 
-    /** The one thread on which all is handled that comes to this node. Nothing does while it is held up. */
+    /** Returns the single thread that handles this node's incoming messages. Blocking the thread stops their delivery. */
     public Executor reader() {
         return reader;
     }
 
-    /** All connections break, and nobody gets through either way before {@link #restore()}. */
+    /** Breaks all connections, and blocks new connections in both directions until {@link #restore()}. */
     public void cut() {
         cut = true;
         closeAllConnections();
     }
 
-    /** Connections can be opened again. */
+    /** Allows new connections again. */
     public void restore() {
         cut = false;
     }
 
-    /** All connections break, and nobody listens here any more: what others see when a process dies. */
+    /** Breaks all connections and stops listening. To other nodes, this looks like the death of the process. */
     @Override
     public void close() {
         network.remove(this);
@@ -79,12 +79,12 @@ public final class MemoryPort implements Connector {
         wires.remove(wire);
     }
 
-    /** Something has come to this node. */
-    void dispatch(Runnable what) {
+    /** Runs the handler of an incoming event on the reading thread. */
+    void dispatch(Runnable handler) {
         try {
-            reader.execute(what);
+            reader.execute(handler);
         } catch (RejectedExecutionException e) {
-            // It is gone.
+            // The port is closed.
         }
     }
 
@@ -99,24 +99,24 @@ public final class MemoryPort implements Connector {
     }
 
     @Override
-    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint end)
+    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
             throws ExecutionException, ConnectException {
         MemoryPort other = network.findPort(uri);
-        LinkAcceptor there = other.acceptor;
-        if (cut || other.cut || there == null) {
-            throw new ExecutionException(new IOException("it does not answer"));
+        LinkAcceptor remoteAcceptor = other.acceptor;
+        if (cut || other.cut || remoteAcceptor == null) {
+            throw new ExecutionException(new IOException("the peer is unreachable"));
         }
         LinkEndpoint accepting;
         try {
-            accepting = there.accept(LOOPBACK, greeting, false);
+            accepting = remoteAcceptor.accept(LOOPBACK, greeting, false);
         } catch (UpgradeRefusedException e) {
-            throw new ExecutionException(new IOException("it refused the connection: " + e.getMessage()));
+            throw new ExecutionException(new IOException("the peer refused the connection: " + e.getMessage()));
         }
-        MemoryWire wire = MemoryWire.connect(this, end, other, accepting);
-        end.onOpen(wire);
+        MemoryWire wire = MemoryWire.connect(this, endpoint, other, accepting);
+        endpoint.onOpen(wire);
         accepting.onOpen(wire.other());
         if (cut || other.cut) {
-            wire.close(CloseCode.CLOSED_ABNORMALLY); // In between, perhaps unseen.
+            wire.close(CloseCode.CLOSED_ABNORMALLY); // A concurrent cut() may have missed this wire.
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a connection between two {@link MemoryPort}s. What is sent is handled at the other end, in order, on that node's thread. */
+/** One end of a connection between two {@link MemoryPort}s. Messages are delivered in order, on the receiving port's thread. */
 final class MemoryWire implements Wire {
 
     private final MemoryPort port;
@@ -15,22 +15,23 @@ final class MemoryWire implements Wire {
     private final AtomicBoolean closed;
     private @Nullable MemoryWire other;
 
-    private MemoryWire(MemoryPort port, LinkEndpoint end, AtomicBoolean closed) {
+    private MemoryWire(MemoryPort port, LinkEndpoint endpoint, AtomicBoolean closed) {
         this.port = port;
-        this.endpoint = end;
+        this.endpoint = endpoint;
         this.closed = closed;
     }
 
-    /** The first one's end of a new connection. */
-    static MemoryWire connect(MemoryPort port, LinkEndpoint end, MemoryPort otherPort, LinkEndpoint otherEnd) {
+    /** Creates both ends of a connection and returns the end at {@code port}. */
+    static MemoryWire connect(
+            MemoryPort port, LinkEndpoint endpoint, MemoryPort otherPort, LinkEndpoint otherEndpoint) {
         AtomicBoolean closed = new AtomicBoolean();
-        MemoryWire here = new MemoryWire(port, end, closed);
-        MemoryWire there = new MemoryWire(otherPort, otherEnd, closed);
-        here.other = there;
-        there.other = here;
-        port.add(here);
-        otherPort.add(there);
-        return here;
+        MemoryWire local = new MemoryWire(port, endpoint, closed);
+        MemoryWire remote = new MemoryWire(otherPort, otherEndpoint, closed);
+        local.other = remote;
+        remote.other = local;
+        port.add(local);
+        otherPort.add(remote);
+        return local;
     }
 
     MemoryWire other() {
@@ -43,8 +44,8 @@ final class MemoryWire implements Wire {
             done.accept(new IOException("the connection is closed"));
             return;
         }
-        MemoryWire there = other();
-        there.port.dispatch(() -> there.endpoint.onBinary(message, true));
+        MemoryWire remote = other();
+        remote.port.dispatch(() -> remote.endpoint.onBinary(message, true));
         done.accept(null);
     }
 

@@ -6,21 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the parts of a WebSocket message together. Containers would reserve the largest message's memory for every
- * connection; here it grows with what has really come, by pieces: a buffer that is copied to grow would be a burden to the
- * garbage collector where messages are large. Owned by the thread that reads the connection.
+ * Joins the parts of a WebSocket message. Owned by the thread that reads the connection.
+ *
+ * <p>A container would allocate the maximum message size for every connection. This class allocates only for data that has arrived. The
+ * data is kept in chunks, because repeatedly copying a growing buffer would burden the garbage collector.
  */
 final class MessageAssembler {
 
-    /** Bytes of a piece, unless what comes is larger. However small the parts are, they take no more memory than that. */
+    /** The minimum size of a chunk in bytes. Small parts share a chunk, so many tiny parts cannot waste memory. */
     private static final int CHUNK_SIZE = 4096;
 
     private List<ByteBuffer> chunks = new ArrayList<>();
     private int length;
 
     /**
-     * @param limit bytes a message may have now
-     * @return the message when this is its last part; valid until the next call
+     * Adds a part of a message.
+     *
+     * @param limit the maximum size of the message in bytes
+     * @return the message, valid until the next call, or null if the message is incomplete
      */
     @Nullable
     ByteBuffer add(ByteBuffer part, boolean last, int limit) throws TooLargeException {
@@ -36,7 +39,7 @@ final class MessageAssembler {
             return null;
         }
         ByteBuffer message = ByteBuffer.allocate(length);
-        chunks.forEach(piece -> message.put(piece.flip()));
+        chunks.forEach(chunk -> message.put(chunk.flip()));
         message.put(part);
         chunks = new ArrayList<>();
         length = 0;
@@ -45,22 +48,22 @@ final class MessageAssembler {
 
     private void append(ByteBuffer part) {
         while (part.hasRemaining()) {
-            ByteBuffer piece = chunks.isEmpty() ? null : chunks.get(chunks.size() - 1);
-            if (piece == null || !piece.hasRemaining()) {
-                piece = ByteBuffer.allocate(Math.max(CHUNK_SIZE, part.remaining()));
-                chunks.add(piece);
+            ByteBuffer chunk = chunks.isEmpty() ? null : chunks.get(chunks.size() - 1);
+            if (chunk == null || !chunk.hasRemaining()) {
+                chunk = ByteBuffer.allocate(Math.max(CHUNK_SIZE, part.remaining()));
+                chunks.add(chunk);
             }
-            int fitting = Math.min(piece.remaining(), part.remaining());
-            piece.put(part.slice(part.position(), fitting));
+            int fitting = Math.min(chunk.remaining(), part.remaining());
+            chunk.put(part.slice(part.position(), fitting));
             part.position(part.position() + fitting);
         }
     }
 
-    /** The peer sends more than this side accepts. */
+    /** Signals that a message exceeds the size limit. */
     static final class TooLargeException extends Exception {
 
         TooLargeException() {
-            super("a message larger than any may be");
+            super("a message that exceeds the protocol's size limit");
         }
     }
 }

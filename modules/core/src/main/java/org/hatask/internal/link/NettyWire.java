@@ -13,7 +13,7 @@ import reactor.netty.http.websocket.WebsocketOutbound;
 /** A wire over an accepted WebSocket of Reactor Netty. */
 final class NettyWire implements Wire {
 
-    /** Longest wait for the peer to agree to the end. */
+    /** The longest wait for the peer's close frame. */
     private static final long CLOSE_SECONDS = 1;
 
     private final Channel channel;
@@ -39,7 +39,7 @@ final class NettyWire implements Wire {
             out.sendClose(code.number(), "").subscribe(null, problem -> channel.close());
             channel.eventLoop().schedule(() -> channel.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (RejectedExecutionException e) {
-            // The server has stopped, and all its connections with it.
+            // The server has stopped and has closed all of its connections.
         }
     }
 }

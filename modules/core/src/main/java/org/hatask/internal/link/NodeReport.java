@@ -7,17 +7,17 @@ import org.hatask.internal.failure.OverdueTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says of itself with every heartbeat.
+ * The status that a node sends with every heartbeat.
  *
- * @param uptimeMillis time since its process started
- * @param load system load average of the last minute, negative where the system has none
- * @param heapUsed bytes
- * @param heapMax bytes
- * @param inFlight attempts that run or wait there
- * @param running what runs there; at most {@value #MAX_RUNNING} travel
- * @param suspect why it takes no work, or null
- * @param overdue overdue tasks that it knows of, on itself and on others; at most {@value #MAX_RUNNING} travel
- * @param epoch in which it certainly is master, 0 when it is not, negative where it does not say
+ * @param uptimeMillis the time since the process started
+ * @param load the system load average of the last minute, or a negative value if unavailable
+ * @param heapUsed the used heap in bytes
+ * @param heapMax the maximum heap in bytes
+ * @param inFlight the number of running and queued attempts
+ * @param running the running attempts, truncated to {@value #MAX_RUNNING}
+ * @param suspect the reason why the node is suspect, or null
+ * @param overdue the overdue tasks that the node has detected, truncated to {@value #MAX_RUNNING}
+ * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not reported
  */
 public record NodeReport(
         long uptimeMillis,
@@ -32,7 +32,7 @@ public record NodeReport(
 
     static final long UNKNOWN_EPOCH = -1;
 
-    /** Most running tasks, and most overdue ones, that a heartbeat names. */
+    /** The maximum number of running tasks, and of overdue tasks, in one heartbeat. */
     public static final int MAX_RUNNING = 256;
 
     public NodeReport {
@@ -43,13 +43,13 @@ public record NodeReport(
     /**
      * A running attempt.
      *
-     * @param task name of the task
-     * @param taskId id of its execution
-     * @param runningMillis since when
+     * @param task the name of the task
+     * @param taskId the id of the execution
+     * @param runningMillis the time since the attempt started
      */
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
-    /** The report of this process at this moment, without its epoch. */
+    /** Creates a report with the current uptime, load and heap usage of this JVM, and without an epoch. */
     public static NodeReport capture(
             int inFlight, List<RunningTask> running, @Nullable String suspect, List<OverdueTask> overdue) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
@@ -65,7 +65,7 @@ public record NodeReport(
                 UNKNOWN_EPOCH);
     }
 
-    /** The same of a node that is master in this epoch, or 0. */
+    /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
         return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, newEpoch);
     }

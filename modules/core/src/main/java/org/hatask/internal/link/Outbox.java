@@ -12,21 +12,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits to be sent over one link. One message is in flight; all that is offered meanwhile goes out with the next one, so
- * that a busy link pays for encryption, header and system call once for many frames, and nobody waits for a slow peer. Large frames go
- * out in parts, one frame after the other, and each message takes one part along: so small ones overtake them.
+ * The send queue of one link.
  *
- * <p>The lock guards everything but the cipher, which belongs to whoever has set {@code busy}.
+ * <p>Only one message is in flight at a time, and the frames that are queued in the meantime are batched into the next message. A busy
+ * link thus pays for encryption, header and system call once per batch, and no thread waits for a slow peer. Large frames are sent in
+ * order, one fragment per message, so small frames overtake them.
+ *
+ * <p>The monitor of {@code queue} guards all state except the cipher, which belongs to the thread that has set {@code busy}.
  */
 final class Outbox {
 
-    /** No message is larger, as Noise has it. */
+    /** The maximum size of a Noise message, in bytes. */
     static final int MAX_MESSAGE = 65_535;
 
-    /** Frames are gathered up to this many bytes. */
+    /** The maximum size of the frames in one message, in bytes. */
     static final int MAX_BATCH = MAX_MESSAGE - CipherState.TAG_LENGTH;
 
-    /** Bytes of the parts in which a larger frame goes out: half of a message, so that there is always room for others. */
+    /** The size of a fragment in bytes. A fragment fills half of a message and leaves the other half for small frames. */
     static final int FRAGMENT_SIZE = MAX_BATCH / 2 - FrameCodec.FRAGMENT_HEADER_LENGTH;
 
     private final Wire wire;
@@ -37,7 +39,7 @@ final class Outbox {
     private final Queue<QueuedFrame> queue = new ArrayDeque<>();
     private final Queue<QueuedFrame> large = new ArrayDeque<>();
 
-    /** Bytes of the first large frame that are on their way. */
+    /** The number of bytes of the first large frame that have already been sent. */
     private int largeFrameOffset;
 
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
@@ -47,22 +49,24 @@ final class Outbox {
     private boolean closed;
 
     /**
-     * @param backlog where what waits is counted
-     * @param writer threads of the links' own that hand to sockets what nobody else may: a container may break the connection
-     *     when the thread is interrupted, as a caller's or a cancelled task's may be at any time
-     * @param broken told when the socket does not take a message
+     * Creates an empty outbox.
+     *
+     * @param memory the account to which queued frames are charged
+     * @param writer writes when the offering thread must not. A servlet container may break the connection if the writing thread is
+     *     interrupted, which can happen to a caller or a cancelled task at any time
+     * @param onFailure called when a message cannot be sent
      */
     Outbox(
             Wire wire,
             CipherState cipher,
-            LinkMemoryBudget.PeerAccount backlog,
+            LinkMemoryBudget.PeerAccount memory,
             Executor writer,
-            Consumer<Throwable> broken) {
+            Consumer<Throwable> onFailure) {
         this.wire = wire;
         this.cipher = cipher;
-        this.memory = backlog;
+        this.memory = memory;
         this.writer = writer;
-        this.onFailure = broken;
+        this.onFailure = onFailure;
     }
 
     private record QueuedFrame(byte[] frame, @Nullable PendingCall call) {}
@@ -74,21 +78,22 @@ final class Outbox {
     }
 
     /**
-     * @param call the call whose frame it is, or null
-     * @param limit bytes that may wait beside this frame; one frame always fits into an empty box
-     * @param directly whether this thread may hand it to the socket if nothing is under way, which is quicker than to wake
-     *     another one
+     * Queues a frame.
+     *
+     * @param call the call that the frame belongs to, or null
+     * @param limit the maximum number of queued bytes, including this frame; an empty outbox accepts a frame of any size
+     * @param directly whether this thread may write to an idle socket, which is faster than waking a writer thread
      */
     OfferResult offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly) {
         return offer(frame, call, limit, directly, isLarge(frame));
     }
 
-    /** Takes a frame that has to arrive after the large one it is about. */
+    /** Queues a frame that must not overtake the large frames that are already queued. */
     OfferResult offerBehindLarge(byte[] frame, long limit) {
         return offer(frame, null, limit, false, true);
     }
 
-    /** Takes no calls from now on, and this frame behind those that it has. */
+    /** Rejects all further calls, and queues the frame behind the calls that are already queued. */
     void offerAfterLastCall(byte[] frame, long limit) {
         synchronized (queue) {
             acceptsCalls = false;
@@ -119,7 +124,7 @@ final class Outbox {
             flushed = new CompletableFuture<>();
         }
         boolean direct = directly && !Thread.currentThread().isInterrupted();
-        // One message and no more: what came meanwhile may be larger than what this thread may write.
+        // Send at most one message. Frames that were queued in the meantime may be too much work for this thread.
         if (!direct || sendNext() && !stopIfEmpty()) {
             scheduleWriter();
         }
@@ -134,7 +139,7 @@ final class Outbox {
         }
     }
 
-    /** From now on nothing is handed to the socket any more. */
+    /** Discards the queued frames and rejects all further frames. */
     void close() {
         CompletableFuture<Void> waiting;
         synchronized (queue) {
@@ -149,14 +154,14 @@ final class Outbox {
         waiting.complete(null);
     }
 
-    /** Completes when the box is empty or closed. */
+    /** Returns a future that completes when the outbox is empty or closed. */
     CompletableFuture<Void> flushed() {
         synchronized (queue) {
             return flushed;
         }
     }
 
-    /** Sends message after message until there is none or one is under way; then its end goes on with the next. */
+    /** Sends messages until the queue is empty or a send completes asynchronously. The callback of that send then continues. */
     private void sendAll() {
         boolean more = true;
         while (more) {
@@ -164,7 +169,7 @@ final class Outbox {
         }
     }
 
-    /** Whether a message has been sent, and not only begun. */
+    /** Sends the next message, and returns whether the send completed synchronously. */
     private boolean sendNext() {
         ByteBuffer message = nextMessage();
         if (message == null) {
@@ -175,7 +180,7 @@ final class Outbox {
         return sent.onSendReturned();
     }
 
-    /** Gives the right to write back, if nothing waits. */
+    /** Clears {@code busy} if the queue is empty, and returns whether the queue was empty. */
     private boolean stopIfEmpty() {
         CompletableFuture<Void> done;
         synchronized (queue) {
@@ -194,9 +199,9 @@ final class Outbox {
         int length = 0;
         CompletableFuture<Void> done = null;
         synchronized (queue) {
-            int room = large.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
+            int capacity = large.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
             for (QueuedFrame item = queue.peek(); item != null; item = queue.peek()) {
-                if (length > 0 && length + item.frame().length > room) {
+                if (length > 0 && length + item.frame().length > capacity) {
                     break;
                 }
                 queue.remove();
@@ -223,7 +228,7 @@ final class Outbox {
         return message.clear();
     }
 
-    /** Whether anybody still waits for its call, if it is one, which the socket then may have taken. */
+    /** Returns false for a call that is already completed. Marks any other call as written, because the peer may now receive the call. */
     private static boolean markSentIfWanted(QueuedFrame item) {
         PendingCall call = item.call();
         if (call != null) {
@@ -236,9 +241,9 @@ final class Outbox {
     }
 
     /**
-     * Adds what goes out next of the large frames. What has begun is brought to its end.
+     * Adds the next fragment of the large frames. A partly sent frame is always finished, even if its call was cancelled.
      *
-     * @return its bytes, 0 when there is none
+     * @return the number of added bytes, or 0 if no large frame is queued
      */
     private int addFragment(List<ByteBuffer> frames) {
         for (QueuedFrame item = large.peek(); item != null; item = large.peek()) {
@@ -267,8 +272,8 @@ final class Outbox {
     }
 
     /**
-     * The end of one message. Where the container tells of it from within {@code send}, the loop goes on instead of a
-     * recursion; a thread compares the field with itself only, so it needs no synchronisation.
+     * Continues sending when a message is complete. If the wire calls back from within {@code send}, the caller's loop continues
+     * instead, which avoids recursion. A thread compares {@code sender} only with itself, so the field needs no synchronization.
      */
     private final class SendCallback implements Consumer<@Nullable Throwable> {
 

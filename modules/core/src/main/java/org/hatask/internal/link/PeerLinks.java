@@ -7,11 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links to one process and what is known of reaching it. Its lock guards everything; nothing is called from within.
- * Calls that wait for a connection share one dial.
+ * Holds the links to one peer, and the peer's reachability and dial backoff. Calls that wait for a connection share one dial. The
+ * monitor of this object guards all state, and no callback runs under the monitor.
  *
- * <p>Calls go over a link that this side opened. One that the peer opened is read on the container's request threads, and
- * when all of those wait for answers nobody is left to read them; so it carries own calls only where no other can be had.
+ * <p>Calls prefer a link that this node opened. The web server's request threads read a link that the peer opened. If all of those
+ * threads wait for responses, no thread is left to read the responses. An accepted link therefore carries this node's calls only after
+ * a dial has failed.
  */
 final class PeerLinks {
 
@@ -55,45 +56,42 @@ final class PeerLinks {
         }
     }
 
-    /** What to do with a call. */
+    /** The decision of {@link #route} for one call. */
     sealed interface CallRoute {}
 
-    /**
-     * @param dial whether to open an own link beside it, for the calls to come
-     */
+    /** Send the call over the link. If {@code dial} is set, also open an outgoing link for future calls. */
     record UseLink(Link link, boolean dial) implements CallRoute {}
 
-    /**
-     * @param gone whether nothing listens at its address
-     */
+    /** Fail the call. {@code gone} is set if no process listens at the peer's address. */
     record Unavailable(String reason, boolean gone) implements CallRoute {}
 
-    /** The call waits for a connection; whoever gets {@code dial} opens it. */
+    /** The call is queued until a link opens. If {@code dial} is set, the caller must start the dial. */
     record AwaitDial(boolean dial) implements CallRoute {}
 
     CallRoute route(PendingCall call, String nodeId, long now) {
-        Link usual = preferred;
-        if (usual != null && usual.isDialled() && usual.isOpen() && !usual.isLeaving()) {
-            return new UseLink(usual, false);
+        Link current = preferred;
+        if (current != null && current.isDialled() && current.isOpen() && !current.isLeaving()) {
+            return new UseLink(current, false);
         }
         synchronized (this) {
             if (closed) {
                 return new Unavailable(LinkRegistry.STOPPING, false);
             }
-            // Who is about to stop still answers.
+            // A stopping peer still responds to outcome queries.
             if (leaving && !call.isOutcomeQuery()) {
                 return new Unavailable(nodeId + " is about to stop", false);
             }
             Link open = firstOpen();
             String reason = unreachableReason;
-            boolean pausing = reason != null && now - unreachableUntil < 0;
+            boolean backingOff = reason != null && now - unreachableUntil < 0;
             if (open != null && (open.isDialled() || failures > 0)) {
-                boolean dial = !open.isDialled() && !dialling && !pausing;
+                boolean dial = !open.isDialled() && !dialling && !backingOff;
                 dialling = dialling || dial;
                 return new UseLink(open, dial);
             }
-            if (open == null && !dialling && pausing) {
-                return new Unavailable("no connection to " + nodeId + " a moment ago: " + reason, connectionRefused);
+            if (open == null && !dialling && backingOff) {
+                return new Unavailable(
+                        "no connection to " + nodeId + " at the last attempt: " + reason, connectionRefused);
             }
             waiting.add(call);
             boolean first = !dialling;
@@ -103,9 +101,9 @@ final class PeerLinks {
     }
 
     /**
-     * A link is there, opened by either side.
+     * Adds a link that either side has opened.
      *
-     * @return calls that waited for it, or null when this process is closing
+     * @return the waiting calls that the caller must now send, or null if this node is stopping
      */
     synchronized @Nullable List<PendingCall> add(Link link) {
         if (closed) {
@@ -115,7 +113,7 @@ final class PeerLinks {
         links.add(link);
         preferred = firstOpen();
         if (!link.isDialled()) {
-            // The own dial goes on, and what waits goes on waiting for it.
+            // The waiting calls keep waiting for this node's own dial.
             return List.of();
         }
         failures = 0;
@@ -124,25 +122,25 @@ final class PeerLinks {
         return removeWaiting();
     }
 
-    /** The link is no more. */
+    /** Removes a closed link. */
     synchronized void remove(Link link) {
         links.remove(link);
         preferred = firstOpen();
     }
 
-    /** Whether to open an own link now, to be there before it is needed; then the dial is the caller's to make. */
-    synchronized boolean tryStartDial(boolean atOnce, long now) {
-        boolean pausing = !atOnce && unreachableReason != null && now - unreachableUntil < 0;
+    /** Returns whether an outgoing link should be opened in advance. If the result is true, the caller must start the dial. */
+    synchronized boolean tryStartDial(boolean ignoreBackoff, long now) {
+        boolean backingOff = !ignoreBackoff && unreachableReason != null && now - unreachableUntil < 0;
         Link open = firstOpen();
         // A draining process is dialled when its last link has closed, because it may have been killed.
-        if (closed || dialling || pausing || open != null && (leaving || open.isDialled())) {
+        if (closed || dialling || backingOff || open != null && (leaving || open.isDialled())) {
             return false;
         }
         dialling = true;
         return true;
     }
 
-    /** Whether there has been a link, so that a dial means that it broke, perhaps as the process has died. */
+    /** Returns whether a link has existed before. A new dial then means that the link broke, possibly because the peer died. */
     synchronized boolean wasConnected() {
         return connectedBefore;
     }
@@ -151,11 +149,7 @@ final class PeerLinks {
         dialling = false;
     }
 
-    /**
-     * A dial failed.
-     *
-     * @return calls that waited for it
-     */
+    /** Records a failed dial and returns the calls that were waiting for the dial. */
     synchronized List<PendingCall> dialFailed(String reason, DialFailure failure, long now) {
         dialling = false;
         connectionRefused = failure == DialFailure.REFUSED;
@@ -163,14 +157,14 @@ final class PeerLinks {
         return removeWaiting();
     }
 
-    /** How long no other dial is worth making. */
+    /** Returns the time until the next dial is allowed. */
     synchronized Duration remainingBackoff(long now) {
         return unreachableReason == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, unreachableUntil - now));
     }
 
-    /** The process gave no sign of life over a link. */
+    /** Starts a backoff, because a link to the peer has timed out. */
     synchronized void onHeartbeatTimeout(long now) {
-        backOff("it gave no sign of life", DialFailure.OTHER, now);
+        backOff("the peer sent no heartbeat", DialFailure.OTHER, now);
     }
 
     private void backOff(String reason, DialFailure failure, long now) {
@@ -178,7 +172,7 @@ final class PeerLinks {
         unreachableUntil = now + failure.backoff(failures++).toNanos();
     }
 
-    /** The answer to the next poll, or to one that is under way. */
+    /** Returns the future of the pending poll, or a new future if no poll is pending. */
     synchronized CompletableFuture<byte[]> requestStatistics() {
         if (awaitedStatistics == null || awaitedStatistics.isDone()) {
             awaitedStatistics = new CompletableFuture<>();
@@ -186,7 +180,7 @@ final class PeerLinks {
         return awaitedStatistics;
     }
 
-    /** Null when nobody waits for any. */
+    /** Returns the future of the pending poll, or null if no poll is pending. */
     synchronized @Nullable CompletableFuture<byte[]> awaitedStatistics() {
         return awaitedStatistics == null || awaitedStatistics.isDone() ? null : awaitedStatistics;
     }
@@ -206,21 +200,21 @@ final class PeerLinks {
         if (firstOpen() != null || unreachableReason == null) {
             return true;
         }
-        // While it is tried again, one call waits for the outcome and not all.
+        // During a new dial the peer stays unreachable, so that only one call waits for the dial.
         return !dialling && now - unreachableUntil >= 0;
     }
 
-    /** Whether it will not be reached any more. Who only did not answer in time may be there in a moment. */
+    /** Returns whether the peer is stopping or has refused a connection. A timeout does not count, because the peer may recover. */
     synchronized boolean isGone() {
         return leaving || connectionRefused && firstOpen() == null;
     }
 
-    /** Whether a link that was there or was tried is missing. */
+    /** Returns whether no link is open although a link existed or a dial failed. */
     synchronized boolean needsReconnect() {
         return firstOpen() == null && (connectedBefore || unreachableReason != null);
     }
 
-    /** Whether nothing would be lost by forgetting this process. */
+    /** Returns whether this object has no links, dial or waiting calls, and so can be discarded. */
     synchronized boolean isUnused() {
         return links.isEmpty() && !dialling && waiting.isEmpty();
     }
@@ -229,16 +223,16 @@ final class PeerLinks {
         return List.copyOf(links);
     }
 
-    /** No link is added any more. */
+    /** Rejects all further links and returns the waiting calls. */
     synchronized List<PendingCall> close() {
         closed = true;
         return removeWaiting();
     }
 
     synchronized List<PendingCall> removeWaiting() {
-        List<PendingCall> taken = List.copyOf(waiting);
+        List<PendingCall> removed = List.copyOf(waiting);
         waiting.clear();
-        return taken;
+        return removed;
     }
 
     /** An open link, one of our own if there is one. */

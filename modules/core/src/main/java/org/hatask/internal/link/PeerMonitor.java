@@ -8,13 +8,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects dead peers. Sends heartbeats, closes silent links, reconnects to members and watched nodes, and cleans up after nodes that
- * have left the cluster.
+ * Detects dead peers. Sends heartbeats, closes links that have timed out, reconnects to members and watched nodes, and cleans up after
+ * nodes that have left the cluster.
  *
  * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members and the watched nodes are immutable snapshots,
  * which their setters replace. All other methods may run on any thread.
@@ -62,8 +63,8 @@ final class PeerMonitor {
         List<Link> links = registry.links();
         if (heartbeats.wasPaused(now)) {
             log.info(
-                    "This process was paused; other nodes get another {} ms to send a heartbeat",
-                    settings.heartbeatTimeout().toMillis());
+                    "This process was paused; other nodes get another {} to send a heartbeat",
+                    Durations.format(settings.heartbeatTimeout()));
             links.forEach(link -> link.resetHeartbeatTimeout(now));
         }
         if (heartbeats.isDue(now) && !links.isEmpty()) {
@@ -89,17 +90,16 @@ final class PeerMonitor {
         }
     }
 
-    void onLinkClosed(Link link, boolean silent) {
+    void onLinkClosed(Link link, boolean timedOut) {
         PeerLinks peer = registry.peers().get(link.peer());
         if (peer == null) {
             return;
         }
         peer.remove(link);
-        if (silent) {
+        if (timedOut) {
             long now = System.nanoTime();
             peer.onHeartbeatTimeout(now);
-            // Accepted links have a longer silence limit, which is pointless once another link has shown that the peer
-            // is silent.
+            // Accepted links have a longer timeout, which is pointless once another link to the peer has timed out.
             peer.links().forEach(other -> other.closeIfAlsoTimedOut(now));
         } else {
             redialIfWatched(link.peer(), true);
@@ -126,7 +126,7 @@ final class PeerMonitor {
             if (member == null) {
                 peer.links().stream()
                         .filter(link -> link.isIdle(now, settings.departedIdle()))
-                        .forEach(link -> link.close(CloseCode.NORMAL_CLOSURE, id.nodeId() + " is no member any more"));
+                        .forEach(link -> link.close(CloseCode.NORMAL_CLOSURE, id.nodeId() + " is no longer a member"));
                 if (peer.isUnused()) {
                     registry.peers().remove(id, peer);
                 }

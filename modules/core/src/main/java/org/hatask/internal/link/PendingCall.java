@@ -8,16 +8,16 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** An attempt on its way, or the question what became of one. */
+/** An outgoing call that has no outcome yet, or a query for the outcome of an earlier call. */
 final class PendingCall {
 
-    /** The header with what the application names of the caller's context. */
+    /** The header with the caller context that the application propagates. */
     static final String CONTEXT = "ha-context";
 
     /** The header with the depth of a nested call, as a decimal number. */
     static final String DEPTH = "ha-depth";
 
-    /** The header with the placement by which the caller has chosen the partition. Only calls of a task with a group have it. */
+    /** The header with the placement that the caller used to choose the partition. Sent only for tasks with a group. */
     static final String PLACEMENT = "ha-placement";
 
     private final long id;
@@ -25,10 +25,10 @@ final class PendingCall {
     private final byte @Nullable [] arguments;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
-    /** Whether the socket may have taken it. Written and read under the lock of the {@link Outbox}, or after its close. */
+    /** Whether the call may have reached the socket. Accessed under the lock of the {@link Outbox}, or after the outbox is closed. */
     private boolean written;
 
-    /** The name under which the receiver has the task. Set before the call is queued. */
+    /** The name of the task on the receiving node. Set before the call is queued. */
     private String taskName;
 
     private PendingCall(long id, Attempt attempt, byte @Nullable [] arguments) {
@@ -38,14 +38,12 @@ final class PendingCall {
         this.arguments = arguments;
     }
 
-    /**
-     * @param id used by this process for nothing else
-     */
+    /** Creates a call. The id must be unique within this process. */
     static PendingCall of(long id, Attempt attempt, byte[] arguments) {
         return new PendingCall(id, attempt, arguments);
     }
 
-    /** Asks about the call that was sent with this id. */
+    /** Creates a query for the outcome of the call that was sent with this id. */
     static PendingCall outcomeQuery(long id, Attempt attempt) {
         return new PendingCall(id, attempt, null);
     }
@@ -72,7 +70,7 @@ final class PendingCall {
         return outcome;
     }
 
-    /** @param traced whether it tells of the trace that it belongs to */
+    /** Returns the frame to send, with trace headers if {@code traced} is set. */
     Frame frame(boolean traced) {
         if (arguments == null) {
             return new Frame.Ask(id);
@@ -92,7 +90,7 @@ final class PendingCall {
                 arguments);
     }
 
-    /** The caller's context always goes along, and comes first: of too many headers the last stay behind. */
+    /** Returns the headers. The engine's own headers come first, because the encoder drops the last headers if there are too many. */
     private Map<String, String> headers(boolean traced) {
         Map<String, String> trace = traced ? attempt.trace().headers() : Map.of();
         boolean hasGroup = !attempt.task().group().isEmpty();
@@ -126,9 +124,9 @@ final class PendingCall {
     }
 
     /**
-     * There is no connection.
+     * Completes the call when no connection is available.
      *
-     * @param gone whether there is no process any more, so that there is nobody to ask either
+     * @param gone whether the peer's process has exited; the outcome of a queried call is then unknown for good
      */
     void completeNotSent(String reason, boolean gone) {
         outcome.complete(gone && isOutcomeQuery() ? new Outcome.Unknown(reason, false) : new Outcome.NotSent(reason));

@@ -28,8 +28,10 @@ import reactor.netty.http.websocket.WebsocketInbound;
 import reactor.netty.http.websocket.WebsocketOutbound;
 
 /**
- * What {@link LinkServer} is, for reactive applications on Netty. A connection is read on its event loop, where nothing of a task
- * runs. It is upgraded without Spring's WebSocket session, which would put together messages of the full size for strangers.
+ * Accepts links in reactive applications on Netty, as {@link LinkServer} does in servlet applications.
+ *
+ * <p>Connections are read on the event loop, which never runs task code. The upgrade bypasses Spring's WebSocket session, which would
+ * buffer messages of the full size for unauthenticated clients.
  */
 public final class ReactiveLinkServer implements WebFilter, Ordered {
 
@@ -39,11 +41,14 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     private final @Nullable ApplicationContext mainContext;
 
     /**
-     * @param home whose requests are answered; a port of its own for operators has a context below it, with the same filters
+     * Creates the filter.
+     *
+     * @param mainContext the context whose requests are handled. A separate management port has a child context with the same filters,
+     *     and must not accept links
      */
-    public ReactiveLinkServer(LinkTransport transport, @Nullable ApplicationContext home) {
+    public ReactiveLinkServer(LinkTransport transport, @Nullable ApplicationContext mainContext) {
         this.acceptor = transport.acceptor();
-        this.mainContext = home;
+        this.mainContext = mainContext;
     }
 
     @Override
@@ -68,7 +73,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
             return refuse(response, HttpStatus.BAD_REQUEST);
         }
         if (!(ServerHttpResponseDecorator.getNativeResponse(response) instanceof HttpServerResponse netty)) {
-            // The node has said so when it started, and has told nobody to come here.
+            // The server is not Reactor Netty. The node logged that at startup and does not advertise links.
             return refuse(response, HttpStatus.SERVICE_UNAVAILABLE);
         }
         LinkAcceptor.AcceptedEndpoint endpoint;
@@ -82,21 +87,21 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
         }
         return Mono.defer(() -> netty.sendWebsocket((in, out) -> serve(endpoint, in, out), spec()))
                 .onErrorResume(problem -> {
-                    log.debug("Upgrade failed: {}", problem.toString());
+                    log.debug("WebSocket upgrade failed: {}", problem.toString());
                     endpoint.release();
                     netty.withConnection(DisposableChannel::dispose);
                     return Mono.empty();
                 });
     }
 
-    /** Netty knows older ones, and notices too late for an answer that a header is missing. */
+    /** Checks the upgrade headers. Netty also accepts older WebSocket versions, and detects a missing header too late to respond. */
     private static boolean isValidUpgrade(HttpHeaders headers) {
         return "13".equals(headers.getFirst("Sec-WebSocket-Version"))
                 && headers.getFirst("Sec-WebSocket-Key") != null
                 && hasToken(headers, HttpHeaders.CONNECTION, "Upgrade");
     }
 
-    /** No extension is agreed to: compression is a stranger's lever. */
+    /** Disables compression, which would let an attacker exhaust memory. */
     private static WebsocketServerSpec spec() {
         return WebsocketServerSpec.builder()
                 .protocols(LinkServer.SUBPROTOCOL)
@@ -105,7 +110,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
                 .build();
     }
 
-    /** The upgrade is done. What is returned ends with the connection. */
+    /** Attaches the endpoint to the upgraded connection. The result completes when the connection closes. */
     private Mono<Void> serve(LinkAcceptor.AcceptedEndpoint endpoint, WebsocketInbound in, WebsocketOutbound out) {
         in.withConnection(connection -> {
             connection.onDispose(() -> endpoint.onClose(CloseCode.CLOSED_ABNORMALLY.number()));
@@ -129,7 +134,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
     private static Mono<Void> refuse(ServerHttpResponse response, HttpStatusCode status) {
         response.setStatusCode(status);
         response.getHeaders().setContentLength(0);
-        // Whoever came to the wrong door, or too often, is not to keep a connection of the application.
+        // A rejected client must not keep one of the application's connections open.
         response.getHeaders().set(HttpHeaders.CONNECTION, "close");
         return response.setComplete();
     }

@@ -2,25 +2,25 @@ package org.hatask.internal.link;
 
 import java.time.Duration;
 
-/** Hears what other nodes say of themselves. Called on the thread that reads a link, must not block. */
+/** Receives the reports in the heartbeats of other nodes. Called on the thread that reads a link, and must not block. */
 @FunctionalInterface
 public interface ReportListener {
 
     /**
-     * A heartbeat came.
+     * Handles the report from a heartbeat.
      *
-     * @param nodeId id of the node
-     * @param incarnation its incarnation
-     * @param report what it says
+     * @param nodeId the id of the sender
+     * @param incarnation the incarnation of the sender
+     * @param report the status of the sender
      */
     void onReport(String nodeId, String incarnation, NodeReport report);
 
     /**
-     * A heartbeat brought back the time of one of this node's own.
+     * Handles a round-trip time that was measured with heartbeats.
      *
-     * @param nodeId id of the node
-     * @param incarnation its incarnation
-     * @param roundTrip the way there and back, with the time that either waited to be sent
+     * @param nodeId the id of the peer
+     * @param incarnation the incarnation of the peer
+     * @param roundTrip the round-trip time, including the time in both send queues
      */
     default void onRoundTrip(String nodeId, String incarnation, Duration roundTrip) {}
 }

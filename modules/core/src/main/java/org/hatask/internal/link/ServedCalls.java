@@ -13,38 +13,37 @@ import org.hatask.internal.execute.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of other processes by their correlation ids: what is under way, what became of the last ones, and which were
- * asked for before they arrived. So a caller whose connection broke can ask over another one. Its lock guards everything;
- * what is called from within only puts into maps.
+ * Tracks the calls of other nodes by correlation id, so that a caller whose connection broke can query the outcome over another link.
+ * The monitor of this object guards all state. The only callbacks under the monitor are map updates in {@link Link}.
  *
- * <p>Whatever is asked is answered truly:
+ * <p>The response to a query is always correct:
  *
  * <ul>
- *   <li>An answer that is remembered is given again, and who waits for one is told when it is there.
- *   <li>"Not received" is a promise that the call will not be started either: should it still arrive over the old link, it is
- *       refused. Once such an entry is forgotten, all ids of that process up to it are refused.
- *   <li>It is said only where nothing can have been forgotten: a process counts its ids upwards, and of every process the
- *       highest id that was forgotten is kept. Up to that the answer is "unknown".
+ *   <li>A cached response is sent again. If the call is still running, its response is redirected to the link of the query.
+ *   <li>"Not received" guarantees that the call will never start. The id is recorded as denied, and the call is refused if it still
+ *       arrives over the old link. After a denied id is evicted, all of that caller's ids up to the evicted id are refused.
+ *   <li>"Not received" is sent only if the call cannot have been evicted. Each caller's ids increase, and the highest evicted id is
+ *       kept per caller. For ids up to that watermark, the response is "unknown".
  * </ul>
  */
 final class ServedCalls {
 
-    /** Most answers that are remembered. */
+    /** The maximum number of cached responses. */
     static final int MAX_RESPONSES = 8192;
 
-    /** Most bytes of them all. */
+    /** The maximum total size of the cached responses. */
     static final long MAX_BYTES = 16L * 1024 * 1024;
 
-    /** A larger answer is not kept, only that there was one. */
+    /** The maximum size of one cached response. A larger response is cached as "unknown". */
     static final int MAX_RESPONSE_SIZE = 64 * 1024;
 
-    /** Most calls that were asked for and had not come. */
+    /** The maximum number of denied ids, which are the ids of calls that were queried before they arrived. */
     static final int MAX_DENIED = 4096;
 
-    /** How long any of it is remembered: callers notice a broken link after seconds, and ask at once. */
+    /** How long responses and denied ids are kept. Callers detect a broken link within seconds and query immediately. */
     static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Processes of which is known what was forgotten; beyond, "not received" is not said to others any more. */
+    /** The maximum number of callers with watermarks. Once a caller is evicted, new callers get "unknown" instead of "not received". */
     static final int MAX_CALLERS = 10_000;
 
     private final Map<CallKey, RunningCall> running = new HashMap<>();
@@ -61,39 +60,33 @@ final class ServedCalls {
         private final Frame.Call call;
         private Link responseLink;
 
-        RunningCall(Frame.Call call, Link waiting) {
+        RunningCall(Frame.Call call, Link responseLink) {
             this.call = call;
-            this.responseLink = waiting;
+            this.responseLink = responseLink;
         }
     }
 
-    /**
-     * @param frame the encoded answer
-     */
+    /** An encoded response and the time at which the response was cached. */
     private record CachedResponse(byte[] frame, long sinceNanos) {}
 
-    /** Highest ids of a process about which something was known. */
+    /** The highest evicted id of one caller, and the highest evicted id that was denied. */
     private static final class EvictionWatermarks {
         private long highestId;
         private long highestDeniedId;
     }
 
-    /** What to do with a call that has arrived. */
+    /** The decision about a call that has arrived. */
     enum RegistrationResult {
-        /** Execute it, and say how it ended. */
+        /** The call must be executed and then passed to {@link ServedCalls#complete}. */
         NEW,
-        /** Its caller was told that it is not executed. */
+        /** The call must be refused, because the caller has already received "not received". */
         DENIED,
-        /** Its id was used before, against the protocol. */
+        /** The id was used before, which violates the protocol. */
         DUPLICATE
     }
 
-    /**
-     * A call has arrived.
-     *
-     * @param over where its answer goes
-     */
-    synchronized RegistrationResult register(Handshake.PeerId caller, Frame.Call call, Link over) {
+    /** Registers a call that has arrived over the given link. */
+    synchronized RegistrationResult register(Handshake.PeerId caller, Frame.Call call, Link link) {
         CallKey key = new CallKey(caller, call.correlationId());
         if (denied.containsKey(key) || key.id() <= watermarksFor(caller).highestDeniedId) {
             return RegistrationResult.DENIED;
@@ -101,52 +94,52 @@ final class ServedCalls {
         if (running.containsKey(key) || responses.containsKey(key)) {
             return RegistrationResult.DUPLICATE;
         }
-        running.put(key, new RunningCall(call, over));
+        running.put(key, new RunningCall(call, link));
         return RegistrationResult.NEW;
     }
 
     /**
-     * A call has ended, for which {@link #register} said {@link RegistrationResult#NEW}.
+     * Caches the response to a call for which {@link #register} returned {@link RegistrationResult#NEW}.
      *
-     * @param frame the encoded answer
-     * @return where to send it
+     * @param frame the encoded response
+     * @return the link over which the response must be sent
      */
     synchronized Link complete(Handshake.PeerId caller, long id, byte[] frame, long now) {
         CallKey key = new CallKey(caller, id);
-        RunningCall ended = running.remove(key);
-        if (ended == null) {
-            throw new IllegalStateException("call " + id + " of " + caller.nodeId() + " has ended before");
+        RunningCall finished = running.remove(key);
+        if (finished == null) {
+            throw new IllegalStateException("Call " + id + " of node " + caller.nodeId() + " is already completed");
         }
-        CachedResponse kept =
+        CachedResponse cached =
                 new CachedResponse(frame.length <= MAX_RESPONSE_SIZE ? frame : tooLargeToCache(id, frame.length), now);
-        responses.put(key, kept);
-        bytes += kept.frame().length;
+        responses.put(key, cached);
+        bytes += cached.frame().length;
         evictResponses(now);
-        return ended.responseLink;
+        return finished.responseLink;
     }
 
     /**
-     * A caller asks over another link.
+     * Handles an outcome query.
      *
-     * @param over where it waits
-     * @return what to answer; null when the call is under way and its answer will be sent there
+     * @param link the link over which the query arrived
+     * @return the encoded response, or null if the call is still running; the response is then sent over {@code link} later
      */
-    synchronized byte @Nullable [] queryOutcome(Handshake.PeerId caller, long id, Link over, long now) {
+    synchronized byte @Nullable [] queryOutcome(Handshake.PeerId caller, long id, Link link, long now) {
         CallKey key = new CallKey(caller, id);
         RunningCall current = running.get(key);
         if (current != null) {
             current.responseLink.detachCall(current.call);
-            current.responseLink = over;
-            over.attachCall(current.call);
+            current.responseLink = link;
+            link.attachCall(current.call);
             return null;
         }
-        CachedResponse kept = responses.get(key);
-        if (kept != null) {
-            return kept.frame();
+        CachedResponse cached = responses.get(key);
+        if (cached != null) {
+            return cached.frame();
         }
         if (!denied.containsKey(key)) {
             if (id <= watermarksFor(caller).highestId) {
-                return unknown(id, "the node does not remember it any more");
+                return unknown(id, "the node no longer has a record of the call");
             }
             denied.put(key, now);
             evictDenied(now);
@@ -154,12 +147,12 @@ final class ServedCalls {
         return notReceived(id);
     }
 
-    /** Who has calls under way. */
+    /** Returns the peers that have running calls. */
     synchronized Set<Handshake.PeerId> callers() {
         return running.keySet().stream().map(CallKey::caller).collect(Collectors.toSet());
     }
 
-    /** The calls of a process that are under way. */
+    /** Returns the running calls of a peer. */
     synchronized List<Frame.Call> runningCalls(Handshake.PeerId caller) {
         return running.entrySet().stream()
                 .filter(entry -> entry.getKey().caller().equals(caller))
@@ -167,7 +160,7 @@ final class ServedCalls {
                 .toList();
     }
 
-    /** Forgets what is too old. */
+    /** Evicts the entries that are older than {@link #MAX_AGE}. */
     synchronized void expire(long now) {
         evictResponses(now);
         evictDenied(now);
@@ -185,8 +178,8 @@ final class ServedCalls {
             }
             eldest.remove();
             bytes -= entry.getValue().frame().length;
-            EvictionWatermarks of = watermarksFor(entry.getKey().caller());
-            of.highestId = Math.max(of.highestId, entry.getKey().id());
+            EvictionWatermarks marks = watermarksFor(entry.getKey().caller());
+            marks.highestId = Math.max(marks.highestId, entry.getKey().id());
         }
     }
 
@@ -197,9 +190,10 @@ final class ServedCalls {
                 return;
             }
             eldest.remove();
-            EvictionWatermarks of = watermarksFor(entry.getKey().caller());
-            of.highestId = Math.max(of.highestId, entry.getKey().id());
-            of.highestDeniedId = Math.max(of.highestDeniedId, entry.getKey().id());
+            EvictionWatermarks marks = watermarksFor(entry.getKey().caller());
+            marks.highestId = Math.max(marks.highestId, entry.getKey().id());
+            marks.highestDeniedId =
+                    Math.max(marks.highestDeniedId, entry.getKey().id());
         }
     }
 
@@ -210,9 +204,10 @@ final class ServedCalls {
             known.highestId = callerEvicted ? Long.MAX_VALUE : 0;
             watermarks.put(caller, known);
             if (watermarks.size() > MAX_CALLERS) {
-                Iterator<Handshake.PeerId> longestSilent = watermarks.keySet().iterator();
-                longestSilent.next();
-                longestSilent.remove();
+                Iterator<Handshake.PeerId> leastRecentlyUsed =
+                        watermarks.keySet().iterator();
+                leastRecentlyUsed.next();
+                leastRecentlyUsed.remove();
                 callerEvicted = true;
             }
         }
@@ -221,14 +216,18 @@ final class ServedCalls {
 
     static byte[] notReceived(long id) {
         return FrameCodec.encode(new Frame.Refused(
-                id, Refusal.NOT_RECEIVED, 0, "the node had not received it when it was asked, and does not start it"));
+                id,
+                Refusal.NOT_RECEIVED,
+                0,
+                "the node had not received the call when the outcome was queried, and will not start the call"));
     }
 
     private static byte[] tooLargeToCache(long id, int length) {
-        return unknown(id, "it has ended, but its answer of " + length + " bytes was too large to be kept");
+        return unknown(
+                id, "the call has finished, but its response of " + length + " bytes was too large to be cached");
     }
 
-    private static byte[] unknown(long id, String why) {
-        return FrameCodec.encode(new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, why));
+    private static byte[] unknown(long id, String reason) {
+        return FrameCodec.encode(new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, reason));
     }
 }

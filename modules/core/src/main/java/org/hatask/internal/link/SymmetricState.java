@@ -9,7 +9,10 @@ import java.util.Arrays;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The SymmetricState of the Noise specification (5.2) with SHA-256: what was said so far, and the keys that come of it. */
+/**
+ * Holds the hash of the handshake so far and the keys derived during the handshake. This is the SymmetricState of the Noise
+ * specification (section 5.2) with SHA-256. Not thread-safe.
+ */
 final class SymmetricState {
 
     private static final int LENGTH = 32;
@@ -22,7 +25,7 @@ final class SymmetricState {
         byte[] name = protocol.getBytes(StandardCharsets.US_ASCII);
         hash = name.length <= LENGTH ? Arrays.copyOf(name, LENGTH) : sha256(name);
         chainingKey = hash;
-        // Never used: the pre-shared key is mixed in before anything is encrypted.
+        // A placeholder. The pre-shared key is mixed in before anything is encrypted.
         cipher = new CipherState(hash);
     }
 
@@ -56,7 +59,7 @@ final class SymmetricState {
         return plaintext;
     }
 
-    /** The ciphers of the messages after the handshake: the initiator's and the responder's. */
+    /** Returns the initiator's and the responder's cipher for the messages after the handshake, in that order. */
     CipherState[] split() {
         byte[][] keys = derive(new byte[0], 2);
         return new CipherState[] {new CipherState(keys[0]), new CipherState(keys[1])};
@@ -66,7 +69,7 @@ final class SymmetricState {
         return hash.clone();
     }
 
-    /** The function HKDF of the specification (4.3). */
+    /** Implements the HKDF function of the specification (section 4.3). */
     private byte[][] derive(byte[] material, int outputs) {
         byte[] temporary = hmac(chainingKey, material);
         byte[][] keys = new byte[outputs][];
@@ -86,7 +89,8 @@ final class SymmetricState {
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
             return mac.doFinal(data);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("HmacSHA256 is part of every Java platform", e);
+            throw new IllegalStateException(
+                    "HmacSHA256 is not available in this JVM; check the installed security providers", e);
         }
     }
 
@@ -98,7 +102,8 @@ final class SymmetricState {
             }
             return digest.digest();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is part of every Java platform", e);
+            throw new IllegalStateException(
+                    "SHA-256 is not available in this JVM; check the installed security providers", e);
         }
     }
 }

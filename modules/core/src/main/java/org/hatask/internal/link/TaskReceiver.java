@@ -24,67 +24,65 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admits calls of other nodes and hands them to the executor. Only a task of the registry with the very same signature is
- * ever looked at, and its arguments are decoded only when it is executed. Stateless, runs on the thread that reads the link.
+ * Validates the calls of other nodes and submits them to the executor. A call must match a registered task by name and signature. The
+ * arguments are deserialized only when the task is executed. Stateless; runs on the thread that reads the link.
  */
 public final class TaskReceiver {
 
     private static final Logger log = LoggerFactory.getLogger(TaskReceiver.class);
 
-    /** No attempt lasts longer, whatever a caller claims: keeps deadlines on the monotonic clock comparable. */
+    /** Caps the timeout that a caller sends, so that deadlines on the monotonic clock cannot overflow. */
     private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(365);
 
     private final Supplier<TaskRegistry> registry;
     private final ArgumentCodec codec;
     private final TaskExecutor executor;
 
-    /**
-     * @param registry asked at every call; must not block
-     */
+    /** Creates a receiver. The {@code registry} supplier is called for every call and must not block. */
     public TaskReceiver(Supplier<TaskRegistry> registry, ArgumentCodec codec, TaskExecutor executor) {
         this.registry = registry;
         this.codec = codec;
         this.executor = executor;
     }
 
-    /**
-     * @param answer called exactly once, here or later on a thread of the executor
-     */
-    void receive(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> answer) {
+    /** Handles a call. {@code responder} is called exactly once, either on this thread or later on an executor thread. */
+    void receive(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> responder) {
         try {
-            admit(call, callerNode, answer);
+            admit(call, callerNode, responder);
         } catch (RuntimeException e) {
             log.error(
-                    "Task {} {}#{} of node {} could not be admitted; it is refused, and tried elsewhere",
+                    "Failed to admit task {} {}#{} from node {}; the call is refused, so the caller can try another node",
                     call.task(),
                     call.taskId(),
                     call.attempt(),
                     callerNode,
                     e);
-            answer.accept(refused(call, Refusal.BUSY, "it cannot admit tasks now, see its log"));
+            responder.accept(refused(call, Refusal.BUSY, "the node failed to admit the task; see the node's log"));
         }
     }
 
-    private void admit(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> answer) {
+    private void admit(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> responder) {
         TaskDefinition task = registry.get().find(call.task()).orElse(null);
         if (task == null || !task.signature().equals(call.signature())) {
-            answer.accept(refused(
+            responder.accept(refused(
                     call,
                     Refusal.UNKNOWN_TASK,
-                    task == null ? "no task of this name" : "the task has another signature: " + task.signature()));
+                    task == null
+                            ? "the node has no task with this name"
+                            : "the task has another signature: " + task.signature()));
             return;
         }
         // A node of another version can still send calls after it has dropped out of the cluster.
         String placement = call.headers().get(PendingCall.PLACEMENT);
         if (placement != null && !placement.equals(task.placement())) {
-            answer.accept(refused(
+            responder.accept(refused(
                     call,
                     Refusal.UNKNOWN_TASK,
                     "the task is declared differently: " + Placements.describe(task.placement())));
             return;
         }
         if (call.remainingMillis() <= 0) {
-            answer.accept(refused(call, Refusal.TOO_LATE, "its time was over when it arrived"));
+            responder.accept(refused(call, Refusal.TOO_LATE, "the call had already timed out when it arrived"));
             return;
         }
         long deadline =
@@ -104,10 +102,10 @@ public final class TaskReceiver {
         try {
             running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, call.arguments()));
         } catch (RuntimeException | Error e) {
-            // Whether it began is not known.
+            // The attempt may have started, so report an unknown outcome and not a refusal.
             running = CompletableFuture.failedFuture(e);
         }
-        running.whenComplete((outcome, error) -> answer.accept(toResponse(call, task, outcome, error)));
+        running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
     }
 
     /** Returns the depth of the call, or 0 if the header is missing or malformed. */
@@ -121,15 +119,16 @@ public final class TaskReceiver {
     }
 
     void cancel(Frame.Call call, String callerNode) {
-        executor.cancel(call.taskId(), call.attempt(), "its caller " + callerNode + " gave up");
+        executor.cancel(call.taskId(), call.attempt(), "its caller " + callerNode + " stopped waiting");
     }
 
-    /** The process that made these calls has left and cannot be answered. */
+    /** Cancels the calls of a caller that has left the cluster and can no longer receive responses. */
     void cancelOrphanedCalls(Collection<Frame.Call> calls) {
-        Set<AttemptKey> gone = calls.stream()
+        Set<AttemptKey> orphaned = calls.stream()
                 .map(call -> new AttemptKey(call.taskId(), call.attempt()))
                 .collect(Collectors.toSet());
-        executor.stopForDepartedCaller(attempt -> gone.contains(new AttemptKey(attempt.taskId(), attempt.number())));
+        executor.stopForDepartedCaller(
+                attempt -> orphaned.contains(new AttemptKey(attempt.taskId(), attempt.number())));
     }
 
     private record AttemptKey(String taskId, int number) {}
@@ -155,25 +154,25 @@ public final class TaskReceiver {
             }
         } catch (RuntimeException | Error e) {
             log.error(
-                    "The answer of task {} {}#{} cannot be written: a class of its result or exception fails. Its caller is told that the outcome is unknown",
+                    "Failed to serialize the result or exception of task {} {}#{}. The caller receives an unknown outcome",
                     call.task(),
                     call.taskId(),
                     call.attempt(),
                     e);
             return new Frame.Unknown(
-                    id, Outcome.Unknown.Cause.LOST, "the answer could not be written, see the log of the node");
+                    id, Outcome.Unknown.Cause.LOST, "the response could not be serialized; see the node's log");
         }
         log.error(
-                "Unexpected error in the execution of task {} {}#{}. Its caller is told that the outcome is unknown",
+                "Unexpected error in the execution of task {} {}#{}. The caller receives an unknown outcome",
                 call.task(),
                 call.taskId(),
                 call.attempt(),
                 error);
-        return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "internal error, see the log of the node");
+        return new Frame.Unknown(id, Outcome.Unknown.Cause.LOST, "internal error; see the node's log");
     }
 
     private static Frame.Refused refused(Frame.Call call, Refusal refusal, String message) {
-        log.debug("Refused {} {}#{}: {}, {}", call.task(), call.taskId(), call.attempt(), refusal, message);
+        log.debug("Refused task {} {}#{}: {}, {}", call.task(), call.taskId(), call.attempt(), refusal, message);
         return new Frame.Refused(call.correlationId(), refusal, 0, message);
     }
 }

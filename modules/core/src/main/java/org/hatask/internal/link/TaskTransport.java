@@ -5,52 +5,56 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 
-/**
- * Carries attempts to other nodes. The built-in one is the link; a test or another wire can take its place.
- * Thread-safe.
- */
+/** Sends attempts to other nodes. {@link LinkTransport} is the built-in implementation. Implementations are thread-safe. */
 public interface TaskTransport extends AutoCloseable {
 
     /**
-     * Sends an attempt to another node.
+     * Sends an attempt to another node and returns a future of the outcome.
      *
-     * <p>The future completes with the outcome: {@link Outcome.NotSent} only when it is certain that the node has not
-     * received the attempt as a whole, {@link Outcome.Refused} only on the authenticated word of the node, and
-     * {@link Outcome.Unknown} as soon as no answer can come any more. It completes exceptionally, with
-     * {@link org.hatask.TaskArgumentException}, only when the arguments are too large for the way. It does not watch the
-     * attempt's deadline: the caller does. It may complete on a thread that reads connections, so what is chained to it must
-     * not block, nor {@linkplain Outcome#decode() read} the outcome.
+     * <ul>
+     *   <li>{@link Outcome.NotSent} means that the node has certainly not received the complete call.
+     *   <li>{@link Outcome.Refused} means that the authenticated node has refused the call.
+     *   <li>{@link Outcome.Unknown} is reported as soon as no response can arrive.
+     *   <li>The future fails, with {@link org.hatask.TaskArgumentException}, only if the call exceeds a size limit of the transport.
+     * </ul>
      *
-     * <p>To cancel the future tells the other node to stop the attempt, without waiting for it.
+     * <p>The caller must enforce the deadline of the attempt. The future may complete on a thread that reads connections, so dependent
+     * stages must not block or {@linkplain Outcome#decode() read} the outcome. Cancelling the future requests the node to stop the
+     * attempt, and does not wait.
      *
-     * @param arguments as {@link org.hatask.internal.execute.ArgumentCodec#writeArguments} wrote them
+     * @param arguments the result of {@link org.hatask.internal.execute.ArgumentCodec#writeArguments}
      */
     CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments);
 
     /**
-     * Asks a node what became of an attempt whose outcome was {@link Outcome.Unknown} with a {@code callId}.
+     * Queries a node for the outcome of an attempt that was reported as {@link Outcome.Unknown} with a {@code callId}. The future
+     * behaves like the future of {@link #send}, and completes with one of these outcomes:
      *
-     * <p>The future completes with the outcome as if that of the call itself, when the attempt has ended there;
-     * with {@link Outcome.Refused} when it was not started there and never will be; with {@link Outcome.NotSent} when there is no
-     * connection now but may be one in a moment; and with {@link Outcome.Unknown} when the node does not know, or there is
-     * nobody to ask. With a {@code callId} again, it can be asked once more. Otherwise it is like that of {@link #send}.
+     * <ul>
+     *   <li>the outcome of the attempt, once the attempt has finished on the node;
+     *   <li>{@link Outcome.Refused} if the attempt was not started and never will be;
+     *   <li>{@link Outcome.NotSent} if there is no connection now, but a retry may succeed;
+     *   <li>{@link Outcome.Unknown} if the node has no record of the call or has exited. If this outcome has a {@code callId}, the
+     *       query can be repeated.
+     * </ul>
      */
     default CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
-        return CompletableFuture.completedFuture(new Outcome.Unknown("this transport cannot ask", false));
+        return CompletableFuture.completedFuture(
+                new Outcome.Unknown("this transport does not support outcome queries", false));
     }
 
     /**
-     * Whether the node could be reached the last time it was tried, or has not been tried. A node that could not be
-     * reached counts as reachable again after a short while, so that it is tried again.
+     * Returns false if the last attempt to reach the node failed. After a short backoff the node counts as reachable again, so that a
+     * call retries the connection.
      */
     boolean isReachable(Node target);
 
-    /** Whether to wait for the node is in vain: nothing listens at its address any more, or it has said that it is about to stop. */
+    /** Returns whether waiting for the node is pointless, because no process listens at its address or the node is stopping. */
     default boolean isGone(Node target) {
         return !isReachable(target);
     }
 
-    /** Closes all connections; pending attempts become {@link Outcome.Unknown}. */
+    /** Closes all connections. Pending attempts complete with {@link Outcome.Unknown}. */
     @Override
     void close();
 }

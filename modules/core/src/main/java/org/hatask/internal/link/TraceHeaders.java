@@ -8,12 +8,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of a trace as bytes and back: {@code byte length | name | short length | value}, one after the other. No call may
- * suffer from them, so what does not belong here is left out, when written and when read. Stateless.
+ * Encodes and decodes the headers of a call as a sequence of {@code byte length | name | short length | value}. Headers must never make
+ * a call fail, so invalid headers are dropped in both directions. Stateless.
  */
 final class TraceHeaders {
 
-    /** Twice as many as the W3C's formats need together, with their longest values. */
+    /** About twice the total size of the W3C trace headers with their longest values. */
     static final int MAX_BYTES = 16 * 1024;
 
     static final int MAX_HEADERS = 16;
@@ -42,7 +42,7 @@ final class TraceHeaders {
         return out.toByteArray();
     }
 
-    /** Reads all of the buffer; none where it is something else. */
+    /** Decodes the whole buffer. Returns an empty map if the data is malformed. */
     static Map<String, String> decode(ByteBuffer in) {
         if (in.remaining() > MAX_BYTES) {
             return Map.of();
@@ -70,7 +70,7 @@ final class TraceHeaders {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    /** Nothing but what may stand in a line of a log, where values of a trace can end. */
+    /** Allows only printable ASCII, because trace values can appear in logs. */
     private static boolean isValidHeader(String name, String value) {
         return !name.isEmpty()
                 && name.length() <= MAX_NAME

@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-/** A request to upgrade is answered with an HTTP status, which says nothing that helps a stranger. */
+/** Rejects an upgrade request with an HTTP status. The status reveals nothing that would help an attacker. */
 final class UpgradeRefusedException extends Exception {
 
     private final int status;
@@ -10,9 +10,9 @@ final class UpgradeRefusedException extends Exception {
         this.status = status;
     }
 
-    /** Whatever is wrong with its greeting. */
+    /** Returns the same rejection for every kind of invalid greeting. */
     static UpgradeRefusedException unauthenticated() {
-        return new UpgradeRefusedException(403, "no greeting of a node");
+        return new UpgradeRefusedException(403, "missing or invalid greeting");
     }
 
     static UpgradeRefusedException tooManyHandshakes() {

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A wire over a session of a Jakarta WebSocket container. A container allows one message at a time, and tells of a message's end on a thread of its
- * own, perhaps after the answer to that message has arrived: so a second one waits here. The lock guards queue and flag.
+ * A wire over a Jakarta WebSocket session. A container allows only one outstanding send. The container reports completion on its own
+ * thread, possibly after the peer's reply has arrived, so further messages are queued here. The monitor of {@code queue} guards the
+ * queue and {@code busy}.
  */
 final class WebSocketWire implements Wire {
 
@@ -28,9 +29,7 @@ final class WebSocketWire implements Wire {
     private final Queue<QueuedMessage> queue = new ArrayDeque<>();
     private boolean busy;
 
-    /**
-     * @param closer where to close the session, as containers block there
-     */
+    /** Creates a wire that closes the session on {@code closer}, because closing blocks in servlet containers. */
     WebSocketWire(Session session, Executor closer) {
         this.session = session;
         this.closer = closer;
@@ -72,7 +71,7 @@ final class WebSocketWire implements Wire {
             done.accept(null);
         } else {
             Throwable problem = result.getException();
-            done.accept(problem == null ? new IOException("not sent") : problem);
+            done.accept(problem == null ? new IOException("the WebSocket message was not sent") : problem);
         }
     }
 
@@ -89,7 +88,7 @@ final class WebSocketWire implements Wire {
         try {
             session.close(new CloseReason(CloseCodes.getCloseCode(code.number()), ""));
         } catch (IOException | RuntimeException e) {
-            log.debug("Closing a session: {}", e.toString());
+            log.debug("Failed to close a WebSocket session: {}", e.toString());
         }
     }
 }

@@ -4,16 +4,17 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The socket under a link. Thread-safe. There is one for each library that has sockets. */
+/** The socket of a link, with one implementation per WebSocket library. Implementations are thread-safe. */
 interface Wire {
 
     /**
-     * Hands a message to the socket and returns without waiting for it.
+     * Sends a message without blocking.
      *
-     * @param done called once, with null when the socket has taken it all, from any thread and perhaps before this returns
+     * @param done called once with the error, or with null when the socket has accepted the whole message; may be called on any thread,
+     *     even before this method returns
      */
     void send(ByteBuffer message, Consumer<@Nullable Throwable> done);
 
-    /** Closes the socket in the background; nothing happens when it is closed already. */
+    /** Closes the socket asynchronously. Has no effect if the socket is already closed. */
     void close(CloseCode code);
 }

@@ -13,7 +13,7 @@ import java.security.spec.XECPublicKeySpec;
 import java.util.Arrays;
 import javax.crypto.KeyAgreement;
 
-/** The platform's X25519 with public keys as the 32 bytes that travel (RFC 7748, 5). */
+/** Wraps the JDK's X25519 key agreement, with public keys in their 32-byte wire format (RFC 7748, section 5). */
 final class X25519 {
 
     static final int LENGTH = 32;
@@ -24,14 +24,15 @@ final class X25519 {
         try {
             return KeyPairGenerator.getInstance("X25519").generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("X25519 is part of every Java platform", e);
+            throw new IllegalStateException(
+                    "X25519 is not available in this JVM; check the installed security providers", e);
         }
     }
 
     /**
-     * The secret that both sides share.
+     * Computes the shared secret.
      *
-     * @throws GeneralSecurityException when the public key is one of the few with which everybody would have the same
+     * @throws GeneralSecurityException if the public key has a small order, which would make the secret predictable
      */
     static byte[] agree(PrivateKey own, byte[] other) throws GeneralSecurityException {
         KeyAgreement agreement = KeyAgreement.getInstance("X25519");
@@ -49,7 +50,7 @@ final class X25519 {
 
     static PublicKey publicKey(byte[] bytes) throws GeneralSecurityException {
         byte[] number = reversed(bytes);
-        number[0] &= 0x7f; // As the RFC wants it.
+        number[0] &= 0x7f; // The RFC requires masking the most significant bit.
         return KeyFactory.getInstance("X25519")
                 .generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, new BigInteger(1, number)));
     }

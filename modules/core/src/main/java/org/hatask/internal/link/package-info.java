@@ -1,4 +1,7 @@
-/** The wire between two nodes. */
+/**
+ * Carries calls, responses and heartbeats between nodes over authenticated, encrypted WebSocket connections, which are called links.
+ * {@link org.hatask.internal.link.LinkTransport} is the entry point, and {@code docs/wire-protocol.md} specifies the protocol.
+ */
 @NullMarked
 package org.hatask.internal.link;
 

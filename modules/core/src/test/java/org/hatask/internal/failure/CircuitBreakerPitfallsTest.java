@@ -23,58 +23,58 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a circuit breaker alone gets wrong, each of it seen with Resilience4j's, and does not get wrong here. */
+/** Tests cases in which a plain Resilience4j circuit breaker was seen to give the wrong result. */
 class CircuitBreakerPitfallsTest {
 
     private static final Duration SLOW = Duration.ofMillis(1500);
     private static final Outcome BUSINESS_ERROR = Outcome.Failed.of(new IllegalStateException("no such account"));
 
-    private final HealthFixture judge = new HealthFixture(3);
+    private final HealthFixture fixture = new HealthFixture(3);
 
     @Test
     void tenTimeoutsAreEnough() {
-        judge.calls(10, "n2", Duration.ofMillis(10), BROKE);
+        fixture.calls(10, "n2", Duration.ofMillis(10), BROKE);
 
-        assertThat(judge.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
     }
 
     @Test
     void fastFailuresAndSlowSuccessesAreOneRate() {
         for (int i = 0; i < 5; i++) {
-            judge.call("n2", QUOTE, Duration.ofMillis(1), BROKE);
-            judge.call("n2", QUOTE, SLOW, SUCCEEDED);
+            fixture.call("n2", QUOTE, Duration.ofMillis(1), BROKE);
+            fixture.call("n2", QUOTE, SLOW, SUCCEEDED);
         }
 
-        assertThat(judge.status("n2")).isEqualTo(SICK);
-        assertThat(judge.reason("n2")).contains("10 of 10").contains("(5 too slow, 5 without an answer)");
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).contains("10 of 10").contains("(5 too slow, 5 without a response)");
     }
 
     @Test
     void aCallThatWasSlowInFlightCountsOnce() {
         List<AttemptPermit> trials = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
-            trials.add(judge.startAttempt("n2", QUOTE));
+            trials.add(fixture.startAttempt("n2", QUOTE));
         }
-        judge.advanceSeconds(2).advanceSeconds(2);
-        trials.forEach(trial -> trial.complete(SUCCEEDED, judge.nanos));
-        trials.forEach(trial -> trial.complete(TIMED_OUT, judge.nanos));
-        assertThat(judge.advance(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
+        fixture.advanceSeconds(2).advanceSeconds(2);
+        trials.forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
+        trials.forEach(trial -> trial.complete(TIMED_OUT, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
 
-        judge.calls(1, "n2", SLOW, SUCCEEDED);
+        fixture.calls(1, "n2", SLOW, SUCCEEDED);
 
-        assertThat(judge.status("n2")).as("ten calls").isEqualTo(SICK);
+        assertThat(fixture.status("n2")).as("ten calls").isEqualTo(SICK);
     }
 
     @Test
     void everyTaskIsMeasuredByItsOwnThreshold() {
         for (int i = 0; i < 20; i++) {
-            judge.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
-            judge.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
-            judge.advanceSeconds(0);
+            fixture.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
+            fixture.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
+            fixture.advanceSeconds(0);
         }
-        assertThat(judge.status("n2")).isEqualTo(UP);
-        // Only those of the last minute count.
-        assertThat(judge.status("n3")).isEqualTo(UP);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+        // Only the calls of the last minute count.
+        assertThat(fixture.status("n3")).isEqualTo(UP);
 
         HealthFixture wide = new HealthFixture(
                 3, new FailureSettings(80, Duration.ofHours(1), 5, Duration.ofSeconds(30), Duration.ofMinutes(5), 50));
@@ -91,47 +91,47 @@ class CircuitBreakerPitfallsTest {
     void resultsOfCallsBegunBeforeTheOpeningDoNotDecideTheReturn() {
         List<AttemptPermit> before = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            before.add(judge.startAttempt("n2", BATCH));
+            before.add(fixture.startAttempt("n2", BATCH));
         }
-        judge.makeSick("n2");
-        judge.advanceSeconds(31);
-        assertThat(judge.status("n2")).isEqualTo(PROBING);
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
 
-        before.subList(0, 10).forEach(trial -> trial.complete(BROKE, judge.nanos));
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
-        before.subList(10, 20).forEach(trial -> trial.complete(SUCCEEDED, judge.nanos));
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        before.subList(0, 10).forEach(trial -> trial.complete(BROKE, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        before.subList(10, 20).forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
 
-        judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(judge.status("n2")).isEqualTo(RAMPING);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
     }
 
     @Test
     void probesThatHangEndTheProbing() {
-        judge.makeSick("n2");
-        judge.advanceSeconds(31);
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
         for (int i = 0; i < 5; i++) {
-            assertThat(judge.startAttempt("n2", QUOTE)).isNotNull();
+            assertThat(fixture.startAttempt("n2", QUOTE)).isNotNull();
         }
-        assertThat(judge.startAttempt("n2", QUOTE)).as("a sixth probe").isNull();
-        assertThat(judge.admittedIds()).as("while all probes are under way").doesNotContain("n2");
+        assertThat(fixture.startAttempt("n2", QUOTE)).as("a sixth probe").isNull();
+        assertThat(fixture.admittedIds()).as("while all probes are under way").doesNotContain("n2");
 
-        judge.advance(SLOW);
+        fixture.advance(SLOW);
 
-        assertThat(judge.status("n2")).isEqualTo(SICK);
-        assertThat(judge.reason("n2")).isEqualTo("5 of 5 probes were bad (5 too slow, 0 without an answer)");
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were bad (5 too slow, 0 without a response)");
     }
 
     @Test
     void toBeACandidateCostsNoPermit() {
-        judge.makeSick("n2");
-        judge.advanceSeconds(31);
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
         for (int i = 0; i < 1000; i++) {
-            assertThat(judge.admittedIds()).contains("n2");
+            assertThat(fixture.admittedIds()).contains("n2");
         }
 
         for (int i = 0; i < 5; i++) {
-            assertThat(judge.startAttempt("n2", QUOTE)).isNotNull();
+            assertThat(fixture.startAttempt("n2", QUOTE)).isNotNull();
         }
     }
 
@@ -147,33 +147,33 @@ class CircuitBreakerPitfallsTest {
     @ParameterizedTest
     @MethodSource("noEvidence")
     void whatTellsNothingGivesThePermitBack(Outcome outcome) {
-        judge.makeSick("n2");
-        judge.advanceSeconds(31);
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
 
-        judge.calls(50, "n2", Duration.ZERO, outcome);
+        fixture.calls(50, "n2", Duration.ZERO, outcome);
 
-        assertThat(judge.status("n2")).isEqualTo(PROBING);
-        judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(judge.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
     }
 
     @ParameterizedTest
     @MethodSource("noEvidence")
     void whatTellsNothingIsNoEvidenceAgainstANode(Outcome outcome) {
-        judge.calls(50, "n2", Duration.ZERO, outcome);
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        fixture.calls(50, "n2", Duration.ZERO, outcome);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
-        // Nor for it.
-        judge.calls(10, "n2", Duration.ZERO, BROKE);
-        assertThat(judge.status("n2")).isEqualTo(SICK);
+        // These calls do not count in favour of the node either.
+        fixture.calls(10, "n2", Duration.ZERO, BROKE);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
     }
 
     @Test
     void anAttemptThatWasGivenUpBeforeItWasSentGivesThePermitBack() {
-        judge.makeSick("n2");
-        judge.advanceSeconds(31);
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
         for (int i = 0; i < 20; i++) {
-            AttemptPermit trial = judge.startAttempt("n2", QUOTE);
+            AttemptPermit trial = fixture.startAttempt("n2", QUOTE);
             assertThat(trial).isNotNull();
             trial.abandon();
         }
@@ -181,52 +181,53 @@ class CircuitBreakerPitfallsTest {
 
     @Test
     void errorsOfTheTaskCountByTheirDurationOnly() {
-        judge.calls(50, "n2", Duration.ofMillis(10), BUSINESS_ERROR);
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        fixture.calls(50, "n2", Duration.ofMillis(10), BUSINESS_ERROR);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
-        judge.calls(10, "n3", SLOW, BUSINESS_ERROR);
-        assertThat(judge.status("n3")).isEqualTo(SICK);
+        fixture.calls(10, "n3", SLOW, BUSINESS_ERROR);
+        assertThat(fixture.status("n3")).isEqualTo(SICK);
     }
 
     @Test
     void aCallerWithHardlyAnyTimeLeftLearnsNothingFromItsRunningOut() {
         for (int i = 0; i < 20; i++) {
-            Attempt hurried = new Attempt(QUOTE, "h" + i, 1, 0, judge.nanos + 5_000_000, "n1");
-            AttemptPermit trial = judge.health.startAttempt(judge.node("n2"), hurried, false, judge.nanos);
-            judge.nanos += 5_000_000;
-            trial.complete(TIMED_OUT, judge.nanos);
+            Attempt hurried = new Attempt(QUOTE, "h" + i, 1, 0, fixture.nanos + 5_000_000, "n1");
+            AttemptPermit trial = fixture.health.startAttempt(fixture.node("n2"), hurried, false, fixture.nanos);
+            fixture.nanos += 5_000_000;
+            trial.complete(TIMED_OUT, fixture.nanos);
         }
 
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
     }
 
     @Test
     void theJudgementBelongsToAProcessAndNotToItsName() {
-        judge.calls(9, "n2", Duration.ZERO, BROKE);
-        judge.restart("n2");
+        fixture.calls(9, "n2", Duration.ZERO, BROKE);
+        fixture.restart("n2");
 
-        judge.calls(9, "n2", Duration.ZERO, BROKE);
+        fixture.calls(9, "n2", Duration.ZERO, BROKE);
 
-        assertThat(judge.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
     }
 
     @Test
     void aNodeThatWasStartedAgainWhileItWasSickReturnsThroughProbes() {
-        judge.makeSick("n2");
-        judge.restart("n2");
-        assertThat(judge.status("n2")).isEqualTo(PROBING);
-        assertThat(judge.reason("n2")).startsWith("it was started again after 10 of 10 calls");
+        fixture.makeSick("n2");
+        fixture.restart("n2");
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        assertThat(fixture.reason("n2"))
+                .startsWith("the node was restarted; its previous incarnation was unhealthy: 10 of 10 calls");
 
-        judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
 
-        assertThat(judge.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
     }
 
     @Test
     void theOwnNodeIsJudgedLikeAnyOther() {
-        judge.makeSick("n1");
+        fixture.makeSick("n1");
 
-        assertThat(judge.status("n1")).isEqualTo(SICK);
-        assertThat(judge.admittedIds()).containsExactly("n2", "n3");
+        assertThat(fixture.status("n1")).isEqualTo(SICK);
+        assertThat(fixture.admittedIds()).containsExactly("n2", "n3");
     }
 }

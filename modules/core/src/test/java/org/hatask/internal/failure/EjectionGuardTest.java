@@ -62,83 +62,83 @@ class EjectionGuardTest {
 
     @Test
     void ofTwoNodesOneIsLeftOutAndNeverBoth() {
-        HealthFixture judge = new HealthFixture(2);
-        judge.makeSick("n2");
-        assertThat(judge.admittedIds()).containsExactly("n1");
+        HealthFixture fixture = new HealthFixture(2);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1");
 
-        judge.makeSick("n1");
+        fixture.makeSick("n1");
 
-        assertThat(judge.panic).isTrue();
-        assertThat(judge.health.isPanic()).isTrue();
-        assertThat(judge.admittedIds()).containsExactly("n1", "n2");
-        assertThat(judge.status("n1")).isEqualTo(SICK);
-        assertThat(judge.reason("n1")).endsWith("it gets work all the same, as too many would be left out");
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.health.isPanic()).isTrue();
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2");
+        assertThat(fixture.status("n1")).isEqualTo(SICK);
+        assertThat(fixture.reason("n1")).endsWith("the node still gets calls, because too many nodes would be ejected");
     }
 
     @Test
     void ofThreeNodesASecondSickOneBringsTheFirstBack() {
-        HealthFixture judge = new HealthFixture(3);
-        judge.makeSick("n2");
-        assertThat(judge.admittedIds()).containsExactly("n1", "n3");
+        HealthFixture fixture = new HealthFixture(3);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
 
-        judge.makeSick("n3");
+        fixture.makeSick("n3");
 
-        assertThat(judge.panic).isTrue();
-        assertThat(judge.admittedIds()).containsExactly("n1", "n2", "n3");
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
     }
 
     @Test
     void panicEndsWhenFewerLookSick() {
-        HealthFixture judge = new HealthFixture(3).makeSick("n2").makeSick("n3");
-        assertThat(judge.panic).isTrue();
-        judge.advanceSeconds(31);
+        HealthFixture fixture = new HealthFixture(3).makeSick("n2").makeSick("n3");
+        assertThat(fixture.panic).isTrue();
+        fixture.advanceSeconds(31);
 
-        judge.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
 
-        assertThat(judge.panic).isFalse();
-        assertThat(judge.admittedIds())
+        assertThat(fixture.panic).isFalse();
+        assertThat(fixture.admittedIds())
                 .as("n3 is left out again, but for probes")
                 .contains("n1", "n3");
         for (int i = 0; i < 5; i++) {
-            judge.startAttempt("n3", QUOTE);
+            fixture.startAttempt("n3", QUOTE);
         }
-        assertThat(judge.startAttempt("n3", QUOTE)).isNull();
+        assertThat(fixture.startAttempt("n3", QUOTE)).isNull();
     }
 
     @Test
     void ofFiveNodesTwoAreLeftOutAndAThirdMeansPanic() {
-        HealthFixture judge = new HealthFixture(5).makeSick("n2").makeSick("n3");
-        assertThat(judge.admittedIds()).containsExactly("n1", "n4", "n5");
+        HealthFixture fixture = new HealthFixture(5).makeSick("n2").makeSick("n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n4", "n5");
 
-        judge.makeSick("n4");
+        fixture.makeSick("n4");
 
-        assertThat(judge.panic).isTrue();
-        assertThat(judge.admittedIds()).hasSize(5);
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.admittedIds()).hasSize(5);
     }
 
     @Test
     void onlyTheLivingAreCounted() {
-        HealthFixture judge = new HealthFixture(5);
-        judge.unreachable.add("n4");
-        judge.unreachable.add("n5");
-        judge.advanceSeconds(1);
-        judge.makeSick("n2");
-        assertThat(judge.admittedIds()).containsExactly("n1", "n3");
+        HealthFixture fixture = new HealthFixture(5);
+        fixture.unreachable.add("n4");
+        fixture.unreachable.add("n5");
+        fixture.advanceSeconds(1);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
 
-        judge.makeSick("n3");
+        fixture.makeSick("n3");
 
-        assertThat(judge.panic).as("two of three").isTrue();
-        assertThat(judge.admittedIds()).as("all that are alive").containsExactly("n1", "n2", "n3");
+        assertThat(fixture.panic).as("two of three").isTrue();
+        assertThat(fixture.admittedIds()).as("all that are alive").containsExactly("n1", "n2", "n3");
     }
 
     @Test
     void aTaskWhoseOnlyNodesAreLeftOutGoesThereAllTheSame() {
-        HealthFixture judge = new HealthFixture(3).makeSick("n2");
-        List<Node> only = List.of(judge.node("n2"));
+        HealthFixture fixture = new HealthFixture(3).makeSick("n2");
+        List<Node> only = List.of(fixture.node("n2"));
 
-        assertThat(judge.health.admitNodes(only)).isEmpty();
-        assertThat(judge.health.fallbackNodes(only)).isEqualTo(only);
-        assertThat(judge.health.startAttempt(only.get(0), judge.attempt(QUOTE), true, judge.nanos))
+        assertThat(fixture.health.admitNodes(only)).isEmpty();
+        assertThat(fixture.health.fallbackNodes(only)).isEqualTo(only);
+        assertThat(fixture.health.startAttempt(only.get(0), fixture.attempt(QUOTE), true, fixture.nanos))
                 .isNotNull();
     }
 }

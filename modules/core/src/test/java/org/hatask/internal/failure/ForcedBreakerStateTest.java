@@ -34,7 +34,7 @@ class ForcedBreakerStateTest {
 
     private final CircuitBreakerRegistry registry = interceptingRegistry();
 
-    private final HealthFixture judge = new HealthFixture(3, HealthFixture.DEFAULTS, registry);
+    private final HealthFixture fixture = new HealthFixture(3, HealthFixture.DEFAULTS, registry);
 
     /** Returns a registry whose breakers run the commands in {@link #commandBefore}. */
     private CircuitBreakerRegistry interceptingRegistry() {
@@ -81,37 +81,38 @@ class ForcedBreakerStateTest {
     }
 
     private void tick() {
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
     }
 
     private void reportStuckTask() {
-        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        fixture.reports.put(
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
     }
 
     private void leave() {
-        judge.members = List.of(judge.node("n1"), judge.node("n3"));
+        fixture.members = List.of(fixture.node("n1"), fixture.node("n3"));
         tick();
     }
 
     private void join() {
-        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
+        fixture.members = List.of(fixture.node("n1"), HealthFixture.node("n2", "b"), fixture.node("n3"));
     }
 
     private void assertForcedOpen() {
-        assertThat(judge.health.withoutForcedOpen(judge.members))
+        assertThat(fixture.health.withoutForcedOpen(fixture.members))
                 .extracting(Node::id)
                 .containsExactly("n1", "n3");
         assertThat(breaker().getState()).isEqualTo(State.FORCED_OPEN);
         assertThat(commandBefore).isEmpty();
         tick();
-        assertThat(judge.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
     }
 
     @Test
     void appliesBeforeTheNextTick() {
         breaker().transitionToForcedOpenState();
 
-        assertThat(judge.startAttempt("n2", QUOTE)).isNull();
+        assertThat(fixture.startAttempt("n2", QUOTE)).isNull();
         assertForcedOpen();
     }
 
@@ -119,7 +120,7 @@ class ForcedBreakerStateTest {
     void survivesWhenTheNodeLeavesBeforeTheNextTick() {
         breaker().transitionToForcedOpenState();
 
-        judge.restart("n2");
+        fixture.restart("n2");
 
         assertForcedOpen();
     }
@@ -171,8 +172,8 @@ class ForcedBreakerStateTest {
         breaker().transitionToForcedOpenState();
         tick();
         for (int i = 0; i < 200; i++) {
-            judge.members = List.of(judge.node("n1"), judge.node("n3"), HealthFixture.node("other" + i, "a"));
-            judge.makeSick("other" + i);
+            fixture.members = List.of(fixture.node("n1"), fixture.node("n3"), HealthFixture.node("other" + i, "a"));
+            fixture.makeSick("other" + i);
         }
 
         join();
@@ -187,9 +188,9 @@ class ForcedBreakerStateTest {
         tick();
         breaker().transitionToClosedState();
 
-        judge.restart("n2");
+        fixture.restart("n2");
 
-        assertThat(judge.status("n2")).isEqualTo(UP);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 
     @Test
@@ -197,7 +198,7 @@ class ForcedBreakerStateTest {
         breaker().transitionToDisabledState();
         tick();
 
-        judge.restart("n2");
+        fixture.restart("n2");
 
         assertThat(breaker().getState()).isEqualTo(State.DISABLED);
     }
@@ -206,13 +207,13 @@ class ForcedBreakerStateTest {
     void isNotOverwrittenWhenASuspicionIsCleared() {
         reportStuckTask();
         tick();
-        judge.words.clear();
+        fixture.reports.clear();
         commandBefore.put("transitionToHalfOpenState", CircuitBreaker::transitionToForcedOpenState);
 
         tick();
 
         assertForcedOpen();
-        assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
+        assertThat(fixture.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
     }
 
     @Test
@@ -227,32 +228,32 @@ class ForcedBreakerStateTest {
 
     @Test
     void isNotOverwrittenWhenGoodAnswersLeaveTheWindow() {
-        judge.calls(3, "n2", Duration.ZERO, SUCCEEDED);
-        judge.advanceSeconds(30).calls(10, "n2", Duration.ZERO, BROKE);
+        fixture.calls(3, "n2", Duration.ZERO, SUCCEEDED);
+        fixture.advanceSeconds(30).calls(10, "n2", Duration.ZERO, BROKE);
         commandBefore.put("transitionToOpenState", CircuitBreaker::transitionToForcedOpenState);
 
-        judge.advanceSeconds(30);
+        fixture.advanceSeconds(30);
 
         assertForcedOpen();
     }
 
     @Test
     void isNotOverwrittenWhenAFailedCallOpensTheBreaker() {
-        judge.calls(9, "n2", Duration.ZERO, BROKE);
-        AttemptPermit last = judge.startAttempt("n2", QUOTE);
+        fixture.calls(9, "n2", Duration.ZERO, BROKE);
+        AttemptPermit last = fixture.startAttempt("n2", QUOTE);
         CircuitBreaker breaker = breaker();
         // Resilience4j reads the clock while it builds the open state, after it has decided to open.
-        judge.onClockRead = () -> {
+        fixture.onClockRead = () -> {
             boolean opening = StackWalker.getInstance()
                     .walk(frames ->
                             frames.anyMatch(frame -> frame.getMethodName().equals("transitionToOpenState")));
             if (opening) {
-                judge.onClockRead = () -> {};
+                fixture.onClockRead = () -> {};
                 onOtherThread(breaker::transitionToForcedOpenState);
             }
         };
 
-        last.complete(BROKE, judge.nanos);
+        last.complete(BROKE, fixture.nanos);
 
         assertForcedOpen();
     }
@@ -265,6 +266,6 @@ class ForcedBreakerStateTest {
         tick();
 
         assertThat(breaker().getState()).isEqualTo(State.METRICS_ONLY);
-        assertThat(judge.status("n2")).isEqualTo(UP);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 }

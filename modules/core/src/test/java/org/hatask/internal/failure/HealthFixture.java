@@ -25,14 +25,14 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.failure.NodeHealthGate.AttemptPermit;
 
-/** A node that judges others, on a clock that only the test moves. It is n1 itself. */
+/** Runs the failure detection of node n1 on a clock that the test advances. */
 final class HealthFixture implements HealthListener {
 
     static final Outcome SUCCEEDED = new Outcome.Succeeded("x");
     static final Outcome TIMED_OUT = new Outcome.Unknown("no answer", true);
     static final Outcome BROKE = new Outcome.Unknown("the connection broke", false);
 
-    /** The defaults of the properties. */
+    /** The default values of the properties. */
     static final FailureSettings DEFAULTS =
             new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
 
@@ -54,7 +54,7 @@ final class HealthFixture implements HealthListener {
     static final TaskDefinition BRIEF = Tasks.of(SampleTasks.class, "brief");
 
     final Set<String> unreachable = new HashSet<>();
-    final Map<String, HealthReport> words = new HashMap<>();
+    final Map<String, HealthReport> reports = new HashMap<>();
     final List<String> changes = new ArrayList<>();
     final List<SickTask> sickTasks = new ArrayList<>();
     final CircuitBreakerRegistry registry;
@@ -87,14 +87,14 @@ final class HealthFixture implements HealthListener {
                 Duration.ofMinutes(10),
                 this::view,
                 node -> !unreachable.contains(node.id()),
-                words::values,
+                reports::values,
                 this,
                 () -> nanos,
                 Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         health.tick();
     }
 
-    /** Another thread does this when the judgement next looks at the cluster, as it does before it tells what has changed. */
+    /** Runs the step once at the next read of the cluster view, which precedes the publishing of changes. Simulates another thread. */
     void onNextViewRead(Runnable step) {
         meanwhile = () -> {
             meanwhile = () -> {};
@@ -130,7 +130,7 @@ final class HealthFixture implements HealthListener {
         health.tick();
     }
 
-    /** Lets time pass, then the timer fire. */
+    /** Advances the clock and then runs one tick of the health timer. */
     HealthFixture advance(Duration time) {
         nanos += time.toNanos();
         health.tick();
@@ -145,12 +145,12 @@ final class HealthFixture implements HealthListener {
         return new Attempt(task, "t" + ++tasks, 1, 0, nanos + task.timeout().toNanos(), "n1");
     }
 
-    /** Null when the node takes no call. */
+    /** Starts an attempt. Returns null if the node is not admitted. */
     AttemptPermit startAttempt(String id, TaskDefinition task) {
         return health.startAttempt(node(id), attempt(task), false, nanos);
     }
 
-    /** A call that takes this long, without the timer firing meanwhile. */
+    /** Simulates a call of the given duration, without a timer tick during the call. */
     void call(String id, TaskDefinition task, Duration time, Outcome outcome) {
         AttemptPermit trial = startAttempt(id, task);
         if (trial == null) {
@@ -166,7 +166,7 @@ final class HealthFixture implements HealthListener {
         }
     }
 
-    /** Makes a node sick at this moment. */
+    /** Makes a node sick without advancing the clock. */
     HealthFixture makeSick(String id) {
         calls(10, id, Duration.ZERO, BROKE);
         return this;
@@ -180,12 +180,12 @@ final class HealthFixture implements HealthListener {
         return String.valueOf(health.condition(node(id)).reason());
     }
 
-    /** Ids of the nodes that get work. */
+    /** Returns the ids of the nodes that may get the next call. */
     List<String> admittedIds() {
         return health.admitNodes(members).stream().map(Node::id).toList();
     }
 
-    /** How many of a hundred calls the node could get. */
+    /** Returns how many of a hundred calls the node is admitted for. */
     int share(String id) {
         int share = 0;
         for (int i = 0; i < 100; i++) {

@@ -19,24 +19,24 @@ import java.util.Map;
 import org.hatask.internal.cluster.Node;
 import org.junit.jupiter.api.Test;
 
-/** The nodes' circuit breakers as Resilience4j's users find them, and as they may change them. */
+/** Tests how users of Resilience4j can see and change the nodes' circuit breakers. */
 class NodeBreakersTest {
 
-    private final HealthFixture judge = new HealthFixture(3);
+    private final HealthFixture fixture = new HealthFixture(3);
 
     private CircuitBreaker breaker(String id) {
-        return judge.registry.find("ha-task-" + id).orElseThrow();
+        return fixture.registry.find("ha-task-" + id).orElseThrow();
     }
 
     private List<String> names() {
-        return judge.registry.getAllCircuitBreakers().stream()
+        return fixture.registry.getAllCircuitBreakers().stream()
                 .map(CircuitBreaker::getName)
                 .sorted()
                 .toList();
     }
 
     private List<String> allowed() {
-        return judge.health.withoutForcedOpen(judge.members).stream()
+        return fixture.health.withoutForcedOpen(fixture.members).stream()
                 .map(node -> node.id())
                 .toList();
     }
@@ -45,15 +45,15 @@ class NodeBreakersTest {
     void everyNodeHasOneUnderItsId() {
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n2", "ha-task-n3");
 
-        judge.makeSick("n2");
+        fixture.makeSick("n2");
 
         assertThat(breaker("n2").getState()).isEqualTo(State.OPEN);
     }
 
     @Test
     void aNodeThatHasLeftHasNone() {
-        judge.members = judge.members.subList(0, 2);
-        judge.advance(Duration.ZERO);
+        fixture.members = fixture.members.subList(0, 2);
+        fixture.advance(Duration.ZERO);
 
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n2");
     }
@@ -62,7 +62,7 @@ class NodeBreakersTest {
     void aRestartedNodeHasANewOneUnderTheSameName() {
         CircuitBreaker before = breaker("n3");
 
-        judge.restart("n3");
+        fixture.restart("n3");
 
         assertThat(names()).hasSize(3);
         assertThat(breaker("n3")).isNotSameAs(before);
@@ -71,37 +71,37 @@ class NodeBreakersTest {
     @Test
     void aNodeWhoseBreakerIsForcedOpenGetsNoWorkUntilItIsClosed() {
         breaker("n2").transitionToForcedOpenState();
-        judge.advance(Duration.ofHours(1));
+        fixture.advance(Duration.ofHours(1));
 
-        assertThat(judge.admittedIds()).containsExactly("n1", "n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
         assertThat(allowed()).containsExactly("n1", "n3");
-        assertThat(judge.status("n2")).isEqualTo(SICK);
-        assertThat(judge.reason("n2")).isEqualTo("its circuit breaker was forced open by hand");
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).isEqualTo("its circuit breaker was forced open by an operator");
 
         breaker("n2").transitionToClosedState();
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n2", "n3");
-        assertThat(judge.status("n2")).isEqualTo(UP);
-        assertThat(judge.share("n2")).isEqualTo(100);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+        assertThat(fixture.share("n2")).isEqualTo(100);
     }
 
     @Test
     void theGuardDoesNotOverruleWhoeverForcedItOpen() {
         breaker("n2").transitionToForcedOpenState();
         breaker("n3").transitionToForcedOpenState();
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
 
-        assertThat(judge.panic).isFalse();
+        assertThat(fixture.panic).isFalse();
         assertThat(allowed()).containsExactly("n1");
     }
 
     @Test
     void whatWasForcedOpenStaysSoWhenTheNodeIsStartedAgain() {
         breaker("n2").transitionToForcedOpenState();
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
 
-        judge.restart("n2");
+        fixture.restart("n2");
 
         assertThat(breaker("n2").getState()).isEqualTo(State.FORCED_OPEN);
         assertThat(allowed()).containsExactly("n1", "n3");
@@ -110,70 +110,75 @@ class NodeBreakersTest {
     @Test
     void soItDoesWhenTheNewProcessTakesThePlaceOfTheOldWithinOneTick() {
         breaker("n2").transitionToForcedOpenState();
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
 
-        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
+        fixture.members = List.of(fixture.node("n1"), HealthFixture.node("n2", "b"), fixture.node("n3"));
 
         assertThat(allowed()).as("before the timer fires").containsExactly("n1", "n3");
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
         assertThat(allowed()).containsExactly("n1", "n3");
     }
 
     @Test
     void aCallerThatStillGoesToAProcessThatHasLeftChangesNothing() {
-        Node gone = judge.node("n2");
+        Node gone = fixture.node("n2");
         breaker("n2").transitionToForcedOpenState();
-        judge.advance(Duration.ZERO);
-        judge.members = List.of(judge.node("n1"), judge.node("n3"));
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
+        fixture.members = List.of(fixture.node("n1"), fixture.node("n3"));
+        fixture.advance(Duration.ZERO);
 
-        judge.health.startAttempt(gone, judge.attempt(QUOTE), true, judge.nanos).complete(BROKE, judge.nanos);
+        fixture.health
+                .startAttempt(gone, fixture.attempt(QUOTE), true, fixture.nanos)
+                .complete(BROKE, fixture.nanos);
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n3");
-        judge.members = List.of(judge.node("n1"), HealthFixture.node("n2", "b"), judge.node("n3"));
-        judge.advance(Duration.ZERO);
+        fixture.members = List.of(fixture.node("n1"), HealthFixture.node("n2", "b"), fixture.node("n3"));
+        fixture.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n3");
-        assertThat(judge.changes).as("once of each process").containsExactly("n2 UP -> SICK", "n2 UP -> SICK");
+        assertThat(fixture.changes).as("once of each process").containsExactly("n2 UP -> SICK", "n2 UP -> SICK");
     }
 
     @Test
     void whatWasForcedOpenStaysSoWhenAStuckTaskEndsInTheSameMoment() {
-        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
-        judge.advance(Duration.ZERO);
+        fixture.reports.put(
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+        fixture.advance(Duration.ZERO);
 
         breaker("n2").transitionToForcedOpenState();
-        judge.words.clear();
-        judge.advance(Duration.ZERO);
+        fixture.reports.clear();
+        fixture.advance(Duration.ZERO);
 
         assertThat(allowed()).containsExactly("n1", "n3");
-        assertThat(judge.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
+        assertThat(fixture.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
     }
 
     @Test
     void aDisabledBreakerLetsEverythingThrough() {
         breaker("n2").transitionToDisabledState();
-        judge.advance(Duration.ZERO);
-        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
+        fixture.advance(Duration.ZERO);
+        fixture.reports.put(
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
 
-        judge.calls(100, "n2", Duration.ZERO, BROKE);
-        judge.advance(Duration.ZERO);
+        fixture.calls(100, "n2", Duration.ZERO, BROKE);
+        fixture.advance(Duration.ZERO);
 
-        assertThat(judge.admittedIds()).contains("n2");
-        assertThat(judge.status("n2")).isEqualTo(UP);
+        assertThat(fixture.admittedIds()).contains("n2");
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 
     @Test
     void aNodeWithAStuckTaskLooksOpenAndNotForcedOpen() {
-        judge.words.put("n2", new HealthReport("n2", judge.node("n2").incarnation(), "a task is stuck", List.of()));
-        judge.advance(Duration.ofHours(1));
+        fixture.reports.put(
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+        fixture.advance(Duration.ofHours(1));
 
-        assertThat(judge.status("n2")).isEqualTo(SUSPECT);
+        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
         assertThat(breaker("n2").getState()).isEqualTo(State.OPEN);
 
-        judge.words.clear();
-        judge.advance(Duration.ZERO);
+        fixture.reports.clear();
+        fixture.advance(Duration.ZERO);
 
-        assertThat(judge.status("n2")).isEqualTo(PROBING);
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
     }
 
     @Test
@@ -192,7 +197,7 @@ class NodeBreakersTest {
 
         other.calls(4, "n2", Duration.ZERO, BROKE);
         assertThat(other.status("n2")).isEqualTo(SICK);
-        assertThat(other.reason("n2")).startsWith("4 of 4 last calls were bad");
+        assertThat(other.reason("n2")).startsWith("4 of 4 recent calls were bad");
         other.advanceSeconds(6);
         assertThat(other.status("n2")).isEqualTo(SICK);
         other.advanceSeconds(2);
@@ -217,9 +222,9 @@ class NodeBreakersTest {
     @Test
     void theyAreBackWhereTheRegistryWasMadeAnew() {
         CircuitBreaker before = breaker("n2");
-        judge.registry.remove("ha-task-n2");
+        fixture.registry.remove("ha-task-n2");
 
-        judge.advance(Duration.ZERO);
+        fixture.advance(Duration.ZERO);
 
         assertThat(breaker("n2")).isSameAs(before);
     }

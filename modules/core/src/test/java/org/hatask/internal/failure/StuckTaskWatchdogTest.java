@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
-/** "A server is faulty when a single task has not ended after 10 minutes", on the server, with a real executor. */
+/** Tests the detection of stuck tasks on the executing node, with a real executor. */
 @Timeout(30)
 class StuckTaskWatchdogTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** Its tasks end when told, and one of them heeds an interrupt. */
-    static class Desk {
+    /** Tasks that finish when the test releases them. One of them responds to an interrupt. */
+    static class SampleTasks {
 
         final CountDownLatch leave = new CountDownLatch(1);
         final AtomicInteger entered = new AtomicInteger();
@@ -63,7 +63,7 @@ class StuckTaskWatchdogTest {
         public void quick() {}
     }
 
-    private final Desk desk = new Desk();
+    private final SampleTasks desk = new SampleTasks();
     private final AtomicLong nanos = new AtomicLong(-7);
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
     private final List<String> givenUp = new ArrayList<>();
@@ -94,7 +94,7 @@ class StuckTaskWatchdogTest {
     }
 
     private CompletableFuture<Outcome> submit(String method) {
-        TaskDefinition task = Tasks.of(Desk.class, method);
+        TaskDefinition task = Tasks.of(SampleTasks.class, method);
         return executor.submit(
                 new Attempt(
                         task, method + "-1", 1, 0, nanos.get() + task.timeout().toNanos(), "n7"),

@@ -15,20 +15,20 @@ import org.hatask.internal.coordination.Loop;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The application's listeners, and what they must not hold up. */
+/** Tests that hanging or failing application listeners do not block the engine. */
 class ClusterEventsTest {
 
     private static final Duration BOUND = Duration.ofSeconds(30);
 
-    private final List<Object> heard = new CopyOnWriteArrayList<>();
+    private final List<Object> received = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> broker = new CompletableFuture<>();
-    private final Later later = new Later();
+    private final RecordingLoop later = new RecordingLoop();
     private final CoordinationProblems problems = new CoordinationProblems("test", System::nanoTime);
-    private final ClusterEvents events = new ClusterEvents("test", this::hear, later, problems);
+    private final ClusterEvents events = new ClusterEvents("test", this::onEvent, later, problems);
 
-    /** What a listener does, by the event. */
-    private void hear(Object event) {
-        heard.add(event);
+    /** Acts as the application's listener, with a behaviour that depends on the event. */
+    private void onEvent(Object event) {
+        received.add(event);
         if (event instanceof MasterGainedEvent gained && gained.epoch() == 1) {
             broker.join();
         }
@@ -37,8 +37,8 @@ class ClusterEventsTest {
         }
     }
 
-    /** Keeps what is to be done after a while. */
-    private static final class Later implements Loop {
+    /** Records scheduled actions, so that the test can run them. */
+    private static final class RecordingLoop implements Loop {
 
         private final List<Runnable> tasks = new CopyOnWriteArrayList<>();
 
@@ -82,22 +82,22 @@ class ClusterEventsTest {
     @Test
     void aListenerThatHangsHoldsUpOnlyOtherEventsAndIsShown() {
         events.onGained(1);
-        await().atMost(BOUND).until(() -> heard.size() == 1);
+        await().atMost(BOUND).until(() -> received.size() == 1);
 
         events.onLost(1, "test");
         later.tasks.forEach(Runnable::run);
 
-        assertThat(problems.summary()).contains("still busy with").contains("later events wait");
-        assertThat(heard).hasSize(1);
+        assertThat(problems.summary()).contains("still handling").contains("later events are delayed");
+        assertThat(received).hasSize(1);
         broker.complete(null);
-        await().atMost(BOUND).until(() -> heard.size() == 2 && problems.summary() == null);
-        assertThat(heard.get(1)).isInstanceOf(MasterLostEvent.class);
+        await().atMost(BOUND).until(() -> received.size() == 2 && problems.summary() == null);
+        assertThat(received.get(1)).isInstanceOf(MasterLostEvent.class);
     }
 
     @Test
     void aMastershipThatIsOverBeforeItsTurnIsNotTold() {
         events.onGained(1);
-        await().atMost(BOUND).until(() -> heard.size() == 1);
+        await().atMost(BOUND).until(() -> received.size() == 1);
         events.onLost(1, "test");
         events.onGained(2);
         events.onLost(2, "test");
@@ -105,8 +105,8 @@ class ClusterEventsTest {
 
         broker.complete(null);
 
-        await().atMost(BOUND).until(() -> heard.size() == 3);
-        assertThat(((MasterGainedEvent) heard.get(2)).epoch()).isEqualTo(3);
+        await().atMost(BOUND).until(() -> received.size() == 3);
+        assertThat(((MasterGainedEvent) received.get(2)).epoch()).isEqualTo(3);
     }
 
     @Test
@@ -117,6 +117,6 @@ class ClusterEventsTest {
 
         events.onLost(7, "test");
 
-        await().atMost(BOUND).until(() -> heard.size() == 2 && problems.summary() == null);
+        await().atMost(BOUND).until(() -> received.size() == 2 && problems.summary() == null);
     }
 }

@@ -16,7 +16,7 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** On the youngest of five nodes, of which the oldest leads. */
+/** Runs on the youngest of five nodes. The oldest node is master. */
 class CrashTakeoverTest {
 
     private final List<Node> oldestFirst = IntStream.range(0, 5)
@@ -67,7 +67,7 @@ class CrashTakeoverTest {
         elect(successor, 2);
         takeover.onConnectionRefused(successor);
 
-        assertThat(told).containsExactly("masterIsGone");
+        assertThat(told).containsExactly("reportMasterDead");
     }
 
     @Test

@@ -40,11 +40,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
-/** What follows from winning and losing, with a real executor; the thread of the duties is run by hand. */
+/** Tests promotion and demotion with a real executor. The test runs the steps of the duties thread manually. */
 @Timeout(30)
 class MasterRoleTest {
 
-    static class Desk {
+    static class SampleTasks {
 
         @HaTask(role = Role.MASTER)
         public void book() {}
@@ -57,7 +57,7 @@ class MasterRoleTest {
                     java.util.Map.of(),
                     org.hatask.Balance.ROUND_ROBIN,
                     java.util.Map.of())
-            .definitions("desk", Desk.class)
+            .definitions("desk", SampleTasks.class)
             .values()
             .iterator()
             .next();
@@ -82,7 +82,7 @@ class MasterRoleTest {
     private final MasterDuties duties = new MasterDuties() {
         @Override
         public void onPromoted(long epoch) throws Exception {
-            happened.add("take up " + epoch);
+            happened.add("promote " + epoch);
             if (obstacle != null) {
                 throw obstacle;
             }
@@ -90,7 +90,7 @@ class MasterRoleTest {
 
         @Override
         public void onDemoted(long epoch) {
-            happened.add("lay down " + epoch);
+            happened.add("demote " + epoch);
         }
     };
 
@@ -108,7 +108,7 @@ class MasterRoleTest {
 
         @Override
         public void release(long epoch, String cause) {
-            happened.add("give back " + epoch + ": " + cause);
+            happened.add("release " + epoch + ": " + cause);
         }
 
         @Override
@@ -142,7 +142,7 @@ class MasterRoleTest {
 
         @Override
         public void onDemoted() {
-            happened.add("note: laid down");
+            happened.add("note: demoted");
         }
 
         @Override
@@ -216,7 +216,7 @@ class MasterRoleTest {
         runDuties();
 
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
-        assertThat(happened).containsExactly("take up 3", "note: took up 3", "told: gained 3");
+        assertThat(happened).containsExactly("promote 3", "note: took up 3", "told: gained 3");
     }
 
     @Test
@@ -229,15 +229,13 @@ class MasterRoleTest {
 
         assertThat(happened)
                 .containsExactly(
-                        "take up 3",
-                        "note: failed, disk is full",
-                        "give back 3: it could not take up its duties: disk is full");
+                        "promote 3", "note: failed, disk is full", "release 3: its promotion failed: disk is full");
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
         assertThat(role.isActive()).isFalse();
-        // The election tells of the end in its own time; there is nothing to lay down.
+        // The election reports the loss later. No duties are running, so none are stopped.
         role.onLost(3, "given back");
         runDuties();
-        assertThat(happened).doesNotContain("lay down 3");
+        assertThat(happened).doesNotContain("demote 3");
     }
 
     @Test
@@ -249,7 +247,7 @@ class MasterRoleTest {
         role.onLost(3, "lost its session");
         runDuties();
 
-        assertThat(happened).containsExactly("note: laid down");
+        assertThat(happened).containsExactly("note: demoted");
         assertThat(role.isActive()).isFalse();
     }
 
@@ -259,14 +257,14 @@ class MasterRoleTest {
         MasterDuties slow = new MasterDuties() {
             @Override
             public void onPromoted(long epoch) {
-                happened.add("take up " + epoch);
+                happened.add("promote " + epoch);
                 held.set(0);
                 role[0].onLost(epoch, "lost its session");
             }
 
             @Override
             public void onDemoted(long epoch) {
-                happened.add("lay down " + epoch);
+                happened.add("demote " + epoch);
             }
         };
         role[0] = role(slow);
@@ -274,7 +272,7 @@ class MasterRoleTest {
         role[0].onGained(3);
         runDuties();
 
-        assertThat(happened).containsExactly("take up 3", "lay down 3", "note: laid down");
+        assertThat(happened).containsExactly("promote 3", "demote 3", "note: demoted");
         assertThat(role[0].isActive()).isFalse();
         held.set(3);
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
@@ -287,13 +285,13 @@ class MasterRoleTest {
         MasterDuties slow = new MasterDuties() {
             @Override
             public void onPromoted(long epoch) {
-                happened.add("take up " + epoch);
+                happened.add("promote " + epoch);
                 quiet[0] = role[0].onHandOver(epoch, "promotion of n2");
             }
 
             @Override
             public void onDemoted(long epoch) {
-                happened.add("lay down " + epoch);
+                happened.add("demote " + epoch);
             }
         };
         role[0] = role(slow);
@@ -302,7 +300,7 @@ class MasterRoleTest {
         runDuties();
 
         assertThat(quiet[0]).isDone();
-        assertThat(happened).containsExactly("take up 3", "lay down 3");
+        assertThat(happened).containsExactly("promote 3", "demote 3");
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
     }
 
@@ -318,7 +316,7 @@ class MasterRoleTest {
 
             @Override
             public void onDemoted(long epoch) {
-                happened.add("lay down " + epoch);
+                happened.add("demote " + epoch);
             }
         };
         MasterRole role = role(endless);
@@ -331,7 +329,7 @@ class MasterRoleTest {
 
         assertThat(running).succeedsWithin(Duration.ofSeconds(20));
         runDuties();
-        assertThat(happened).containsExactly("note: laid down");
+        assertThat(happened).containsExactly("note: demoted");
     }
 
     @Test
@@ -341,7 +339,7 @@ class MasterRoleTest {
         MasterDuties slow = new MasterDuties() {
             @Override
             public void onPromoted(long epoch) {
-                happened.add("take up " + epoch);
+                happened.add("promote " + epoch);
                 if (!again[0]) {
                     again[0] = true;
                     role[0].onLost(epoch, "the lease expired before a renewal succeeded");
@@ -353,7 +351,7 @@ class MasterRoleTest {
 
             @Override
             public void onDemoted(long epoch) {
-                happened.add("lay down " + epoch);
+                happened.add("demote " + epoch);
                 assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
             }
         };
@@ -363,7 +361,7 @@ class MasterRoleTest {
         runDuties();
 
         assertThat(happened)
-                .containsSubsequence("take up 3", "lay down 3", "take up 3", "told: gained 3")
+                .containsSubsequence("promote 3", "demote 3", "promote 3", "told: gained 3")
                 .doesNotContain("told: lost 3");
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
     }
@@ -379,7 +377,7 @@ class MasterRoleTest {
         runDuties();
 
         assertThat(happened)
-                .containsSubsequence("take up 3", "lay down 3", "told: lost 3", "take up 3", "told: gained 3");
+                .containsSubsequence("promote 3", "demote 3", "told: lost 3", "promote 3", "told: gained 3");
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
     }
 
@@ -408,7 +406,7 @@ class MasterRoleTest {
         org.awaitility.Awaitility.await().until(() -> !dutiesThread.isEmpty());
         runDuties();
         assertThat(quiet).succeedsWithin(Duration.ofSeconds(20));
-        assertThat(happened).endsWith("lay down 3");
+        assertThat(happened).endsWith("demote 3");
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
     }
 

@@ -69,7 +69,7 @@ class CipherStateTest {
         assertRefused(receiver, third);
     }
 
-    /** What the specification's Rekey() says, and not how the code does it. */
+    /** Computes the expected key from the specification's Rekey(), independently of the implementation. */
     @Test
     void theKeyIsReplacedLongBeforeItIsWornOut() throws Exception {
         byte[] message = {};

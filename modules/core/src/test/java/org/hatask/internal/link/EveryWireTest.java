@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.support.StaticApplicationContext;
 
-/** The same over each server that this module knows. All other tests of links use Tomcat's. */
+/** Runs the same tests on each web server of this module. Most other link tests use only Tomcat. */
 @Timeout(120)
 class EveryWireTest {
 
@@ -78,7 +78,7 @@ class EveryWireTest {
         return node;
     }
 
-    /** A process that only calls: nobody listens at its address. */
+    /** Creates a transport that makes calls but does not listen. */
     private LinkTransport caller(TestTasks tasks) {
         return caller(tasks, TestNode.LONG_TIMEOUTS);
     }
@@ -119,7 +119,7 @@ class EveryWireTest {
         assertThat(a.links()).hasSize(1);
     }
 
-    /** The sockets are asked: on a busy machine a call takes as long without Nagle's algorithm as with it. */
+    /** Reads the socket options, because timing cannot detect Nagle's algorithm on a busy machine. */
     @ParameterizedTest
     @EnumSource
     void noPartOfAMessageWaitsUntilThePeerHasAcknowledgedTheOneBefore(Door door) {
@@ -149,7 +149,7 @@ class EveryWireTest {
         assertThat(b.transport.links()).hasSize(1);
     }
 
-    /** The other end of the only link, where nobody listens. */
+    /** Returns the peer of the node's only link. That peer does not listen. */
     private static Node callerOf(TestNode b) {
         LinkInfo link = b.transport.links().get(0);
         return aNode(link.nodeId(), link.incarnation()).at("http://localhost:1").build();
@@ -189,7 +189,7 @@ class EveryWireTest {
         List<Thread> threads = new ArrayList<>();
         List<Outcome> outcomes = Collections.synchronizedList(new ArrayList<>());
         for (int i = 0; i < 6; i++) {
-            // Of two parts, and of a few bytes.
+            // Alternate between a frame with two fragments and a tiny frame.
             String argument = "x".repeat(i % 2 == 0 ? Outbox.FRAGMENT_SIZE + 1000 : 10);
             Thread thread = new Thread(() -> {
                 for (int n = 0; n < 100; n++) {
@@ -276,7 +276,7 @@ class EveryWireTest {
             LinkTransport hasty = caller(new TestTasks(), TestNode.withLongHeartbeatTimeout(Duration.ofMillis(500)));
             assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
                     .isInstanceOfSatisfying(Outcome.NotSent.class, outcome -> assertThat(outcome.reason())
-                            .containsAnyOf("no answer", "does not answer"));
+                            .containsAnyOf("no response", "timed out"));
         }
     }
 
@@ -307,9 +307,9 @@ class EveryWireTest {
         assertThat(b.transport.acceptor().pendingHandshakes()).isZero();
     }
 
-    /** A port of its own for the actuator has the application's filters, too. */
+    /** A separate management port also has the application's filters. */
     @Test
-    void anotherContextsPortIsNoDoor() {
+    void thePortOfAnotherContextAcceptsNoLinks() {
         TestNode b = netty(TestNode.KEY, new StaticApplicationContext());
 
         assertThat(call(caller(new TestTasks()), b.node(), "hello"))

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node with 256 MiB of heap, and peers that send it all that they can. An error for want of memory would end its process. */
+/** Floods a node that has 256 MiB of heap. An OutOfMemoryError would terminate the node's process. */
 @Timeout(900)
 @Proof
 class FloodTest {
 
     private static final int GREEDY = 2;
 
-    /** Of each greedy peer; together more than the heap. */
+    /** The number of calls per flooding peer. Together they exceed the heap. */
     private static final int LARGE_CALLS = 40;
 
     private static final int SIZE = 4 << 20;
@@ -75,14 +75,14 @@ class FloodTest {
         return transport;
     }
 
-    /** One large call after the other, without waiting for an answer. */
+    /** Sends large calls without waiting for responses. */
     private void flood(LinkTransport from) {
         byte[] arguments = Tasks.CODEC.writeArguments(SmallNode.HOLD, new Object[] {"x".repeat(SIZE)});
         for (int i = 0; i < LARGE_CALLS; ) {
             CompletableFuture<Outcome> outcome =
                     from.send(small, SmallNode.attempt(SmallNode.HOLD, "large-" + i), arguments);
             if (outcome.isDone() && outcome.join() instanceof Outcome.NotSent) {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // As fast as the network takes them.
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // Send as fast as the network allows.
             } else {
                 i++;
                 outcomes.add(outcome);
@@ -91,7 +91,7 @@ class FloodTest {
     }
 
     private void answers(LinkTransport honest, String text) {
-        // Another try where a busy machine had no time for a connection or a heartbeat.
+        // Retry, because a busy machine can miss the connect timeout or a heartbeat.
         await().atMost(Duration.ofSeconds(60)).until(() -> {
             Attempt attempt = SmallNode.attempt(SmallNode.ECHO, text);
             return TestTasks.get(honest.send(

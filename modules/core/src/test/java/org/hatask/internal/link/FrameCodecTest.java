@@ -86,7 +86,7 @@ class FrameCodecTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
                         FrameCodec.encode(new Frame.Call(1, "x".repeat(1025), "", "", 1, 0, 0, 0, Map.of(), JSON)))
-                .withMessageContaining("name of the task");
+                .withMessageContaining("task name");
     }
 
     @Test
@@ -129,7 +129,7 @@ class FrameCodecTest {
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))
                 .containsExactly(beat);
-        // From a node that does not say yet whether it leads.
+        // An older node omits the epoch.
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length - 8)))))
                 .containsExactly(new Frame.Heartbeat(beat.report().withEpoch(-1), beat.timestamps()));
     }
@@ -146,7 +146,7 @@ class FrameCodecTest {
         assertMalformed(bytes);
     }
 
-    /** A few of those that {@link FrameFuzz} tries. */
+    /** Runs a small sample of the inputs that {@link FrameFuzz} tries. */
     @Test
     void noBytesEndInAnythingButFramesOrOneException() {
         Random random = new Random(4711);

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
-/** What is no frame is refused, and what is one is written again as it was read. */
+/** Checks that malformed input is rejected, and that every decoded frame survives another round of encoding and decoding. */
 @Tag("fuzz")
 class FrameFuzz {
 

@@ -10,7 +10,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.Handshake.FailedException;
 import org.junit.jupiter.api.Tag;
 
-/** Both sides of the handshake end with a refusal, whatever they are sent; and nobody gets through. */
+/** Checks that both sides of the handshake reject all generated input. */
 @Tag("fuzz")
 class HandshakeFuzz {
 
@@ -18,7 +18,7 @@ class HandshakeFuzz {
     private static final Node SELF = TestNode.node("a", 1);
     private static final Node OTHER = TestNode.node("b", 2);
 
-    /** The first byte says what the others are. */
+    /** The first byte selects the handshake step that receives the remaining bytes. */
     @FuzzTest(maxDuration = "20s")
     void neitherSideIsImpressed(byte[] input) {
         if (input.length == 0) {
@@ -34,7 +34,7 @@ class HandshakeFuzz {
             }
             throw new AssertionError("somebody got through without the key");
         } catch (FailedException e) {
-            // As it should be.
+            // Expected.
         }
     }
 
@@ -42,7 +42,7 @@ class HandshakeFuzz {
         Handshake.Acceptor.verifyGreeting(greeting, KEYS, "c", SELF, false);
     }
 
-    /** With the names that the acceptor wants to hear. */
+    /** Returns a prologue with the names that the acceptor expects. */
     private static byte[] prologue() {
         return Handshake.prologue(
                 Handshake.VERSIONS,
@@ -52,14 +52,14 @@ class HandshakeFuzz {
                 SELF.uri().toString());
     }
 
-    /** As the answer, and if that is refused, as it must be, as the confirmation. */
+    /** Passes the message to a dialler as the answer and, after the expected rejection, to an acceptor as the confirmation. */
     private static void continueHandshake(byte[] message) throws FailedException {
         Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "c", OTHER, SELF);
         try {
             dialler.verifyAnswer(ByteBuffer.wrap(message));
             return;
         } catch (FailedException e) {
-            // The other side now.
+            // Expected. Continue with the acceptor.
         }
         Handshake.Acceptor acceptor =
                 Handshake.Acceptor.verifyGreeting(dialler.greeting(), List.of(TestNode.KEY), "c", SELF, false);

@@ -18,7 +18,7 @@ import java.util.Properties;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Against the framework's public test vector, byte by byte. */
+/** Compares the handshake with the public test vector of Noise, byte by byte. */
 class HandshakeStateTest {
 
     private static final byte[] BASE_POINT = Arrays.copyOf(new byte[] {9}, 32);
@@ -82,7 +82,7 @@ class HandshakeStateTest {
         }
     }
 
-    /** With these, a secret would not depend on the own key. */
+    /** With these public keys, the shared secret would not depend on the private key. */
     @Test
     void publicKeysThatGiveEverybodyTheSameSecretAreRefused() throws Exception {
         for (byte point : new byte[] {0, 1}) {

@@ -81,17 +81,17 @@ class HandshakeTest {
     void acceptorRefusesWhoHasNoKeyOrLooksForSomethingElse() {
         assertRefused(new Dialler(NEXT, "c", a, b).greeting(), "key");
         assertRefused(new Dialler(KEY, "other", a, b).greeting(), "another cluster");
-        assertRefused(new Dialler(KEY, "c", a, TestNode.node("b", 2)).greeting(), "another process");
-        assertRefused(new Dialler(KEY, "c", a, a).greeting(), "another process");
-        // Another machine announces this one's address: whoever dials it finds himself.
-        assertRefused(new Dialler(KEY, "c", b, a).greeting(), "has dialled " + ADDRESS);
+        assertRefused(new Dialler(KEY, "c", a, TestNode.node("b", 2)).greeting(), "another node or incarnation");
+        assertRefused(new Dialler(KEY, "c", a, a).greeting(), "another node or incarnation");
+        // Another node advertises this node's address, so this node connects to itself.
+        assertRefused(new Dialler(KEY, "c", b, a).greeting(), "when it dialled " + ADDRESS);
         assertRefused(null, "no greeting");
     }
 
-    /** Whoever changed the record of b in ZooKeeper has a reason. */
+    /** An attacker has changed the address of b in ZooKeeper. */
     @Test
-    void whoWasLedHereFromAnotherAddressIsRefused() {
-        assertRefused(new Dialler(KEY, "c", a, TestNode.node(b, 3)).greeting(), "another address than " + ADDRESS);
+    void aConnectionForwardedFromAnotherAddressIsRefused() {
+        assertRefused(new Dialler(KEY, "c", a, TestNode.node(b, 3)).greeting(), "an address other than " + ADDRESS);
     }
 
     @Test
@@ -225,7 +225,7 @@ class HandshakeTest {
         Dialler dialler = dialler();
         byte[] greeting = Base64.getUrlDecoder().decode(dialler.greeting());
         int length = greeting.length - HandshakeState.OVERHEAD;
-        // A node that holds the key, and has a reason.
+        // Act as a malicious node that has the key.
         byte[] psk = SymmetricState.hmac(KEY, "ha.v1".getBytes(StandardCharsets.US_ASCII));
         HandshakeState other = new HandshakeState(
                 ("ha.v1" + new String(greeting, 0, length, StandardCharsets.ISO_8859_1))
@@ -234,6 +234,6 @@ class HandshakeTest {
         other.readFirst(Arrays.copyOfRange(greeting, length, greeting.length));
         byte[] inClear = other.writeSecond(X25519.generate(), new byte[] {1, 0});
 
-        assertThatThrownBy(() -> dialler.verifyAnswer(wrap(inClear))).hasMessageContaining("in clear");
+        assertThatThrownBy(() -> dialler.verifyAnswer(wrap(inClear))).hasMessageContaining("unencrypted frames");
     }
 }

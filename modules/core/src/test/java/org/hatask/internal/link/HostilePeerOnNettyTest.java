@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-/** The same client at a server that reads, and so defends itself, in another way. */
+/** Runs the same attacks against Netty, which reads and limits input differently. */
 class HostilePeerOnNettyTest extends HostilePeerTest {
 
     @Override

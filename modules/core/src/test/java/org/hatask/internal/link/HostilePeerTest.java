@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** A client that speaks the protocol byte by byte, and wrongly. */
+/** Attacks a node with a client that violates the protocol at the byte level. */
 @Timeout(90)
 @ExtendWith(OutputCaptureExtension.class)
 class HostilePeerTest {
@@ -56,7 +56,7 @@ class HostilePeerTest {
         server = start(TestNode.LONG_TIMEOUTS);
     }
 
-    /** Who is attacked; here on a Tomcat. */
+    /** Starts the node under attack, on Tomcat. */
     TestNode start(LinkSettings settings) {
         return TestNode.start("a", settings);
     }
@@ -68,7 +68,7 @@ class HostilePeerTest {
 
     // --- without the key
 
-    /** All that comes back, but for the date. */
+    /** Returns the whole HTTP response except the date. */
     private static String refusal(TestNode by, String greeting) throws IOException {
         try (Socket stranger = new Socket("localhost", by.port())) {
             stranger.setSoTimeout(20_000);
@@ -108,7 +108,7 @@ class HostilePeerTest {
         assertThat(server.transport.acceptor().pendingHandshakes()).isZero();
     }
 
-    /** The same server with another key. */
+    /** Starts the same kind of node with another key. */
     TestNode startWithKey(byte[] key) {
         return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.LONG_TIMEOUTS, new TestTasks());
     }
@@ -121,7 +121,7 @@ class HostilePeerTest {
         assertThat(refusal(server, dialler.greeting())).startsWith("HTTP/1.1 403");
     }
 
-    /** Somebody on the way holds the node's own request back and sends it himself. */
+    /** An attacker intercepts a node's upgrade request and sends the request instead of the node. */
     @Test
     void aGreetingThatWasCaughtOnItsWayOpensNothing() throws Exception {
         String caught = greeting(TestNode.KEY, "test", self, server.node());
@@ -187,7 +187,7 @@ class HostilePeerTest {
         assertThat(output).doesNotContain("\nFORGED", "\u2028", "\u001b[2J");
     }
 
-    /** A member's record in ZooKeeper leads to somebody who passes everything on. */
+    /** A member record in ZooKeeper points to a relay that forwards all data. */
     @Test
     void aRelayBetweenTwoNodesIsRefused(CapturedOutput output) {
         try (TcpProxy relay = new TcpProxy(server.port());
@@ -200,14 +200,15 @@ class HostilePeerTest {
 
             assertThat(server.tasks.executed).isEmpty();
             assertThat(output)
-                    .contains("it dialled another address than " + server.node().uri());
-            // Once the record is right again.
+                    .contains("the peer dialled an address other than "
+                            + server.node().uri());
+            // Calls succeed again after the record is corrected.
             await().atMost(20, TimeUnit.SECONDS)
                     .until(() -> TestTasks.get(caller.call(server, "x")).equals(new Outcome.Succeeded("x")));
         }
     }
 
-    // --- with the key, or in the place of somebody who has it
+    // --- with the key, or on a hijacked connection
 
     @Test
     void repeatedMessageClosesTheLinkAndIsNotExecutedTwice() throws Exception {
@@ -251,7 +252,7 @@ class HostilePeerTest {
                 assertThat(answer).isInstanceOf(Frame.Unknown.class);
             }
         }
-        // What was promised not to be started is not.
+        // A call that was reported as not received must not start.
         client.send(sealed(sender, call(5)));
         assertThat(((Frame.Refused) client.answer(reader)).refusal()).isEqualTo(Refusal.NOT_RECEIVED);
         client.send(sealed(sender, call(6)));
@@ -369,7 +370,7 @@ class HostilePeerTest {
                 client.session.getBasicRemote().sendPing(ByteBuffer.allocate(100));
                 client.closed.get(20, TimeUnit.MILLISECONDS);
             } catch (TimeoutException | IOException | IllegalStateException e) {
-                // As often as that; or closed in between.
+                // The node may close the connection before all messages are sent.
             }
         }
         assertThat(client.closeCode()).isIn(1006, 1008);
@@ -440,7 +441,7 @@ class HostilePeerTest {
             }
         }
         assertThat(output).contains("Refused a link from 127.0.0.1").doesNotContain("all is well", "jndi");
-        // One line a second, and there were eight.
+        // The log is limited to one line per second, although there were eight refusals.
         assertThat(output.toString().lines().filter(line -> line.contains("Refused a link")))
                 .hasSizeLessThan(8);
     }
@@ -456,7 +457,7 @@ class HostilePeerTest {
                     }
                 })
                 .build();
-        // Else five seconds, which the first handshake of a JVM may take.
+        // The default is five seconds, which the first handshake of a JVM may exceed.
         config.getUserProperties()
                 .put("org.apache.tomcat.websocket.IO_TIMEOUT_MS", String.valueOf(TestNode.LONG.toMillis()));
         ContainerProvider.getWebSocketContainer()
@@ -477,7 +478,7 @@ class HostilePeerTest {
         return proven.agreement().send();
     }
 
-    /** The first thing that the server hears from a peer that it trusts. */
+    /** Sends the first frame after a successful handshake. */
     private void sendSealed(byte[] frame) throws Exception {
         CipherState sender = authenticate();
         client.send(sealed(sender, frame));
@@ -517,7 +518,7 @@ class HostilePeerTest {
             session.getBasicRemote().sendBinary(ByteBuffer.wrap(message));
         }
 
-        /** The next frame that is no sign of life. */
+        /** Returns the next frame that is not a heartbeat. */
         Frame answer(CipherState reader) throws Exception {
             while (true) {
                 for (Frame frame : FrameCodec.decodeAll(reader.decrypt(next()))) {

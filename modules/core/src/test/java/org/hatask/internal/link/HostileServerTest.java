@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** A record leads to a server of a stranger's, which answers the request to upgrade as no server should. */
+/** Dials a malicious server that sends invalid responses to the upgrade request. */
 @Timeout(90)
 @ExtendWith(OutputCaptureExtension.class)
 class HostileServerTest {
@@ -57,9 +57,9 @@ class HostileServerTest {
     @Test
     void headersThatNeverEndTieUpNoThreadThatDials() throws Exception {
         warmUp();
-        List<Stranger> strangers = new ArrayList<>();
+        List<HostileServer> strangers = new ArrayList<>();
         for (int i = 0; i < STRANGERS; i++) {
-            Stranger slow = keep(new Stranger("HTTP/1.1 101 Switching Protocols\r\n", "X-Slow: x\r\n", 50));
+            HostileServer slow = keep(new HostileServer("HTTP/1.1 101 Switching Protocols\r\n", "X-Slow: x\r\n", 50));
             node.call(TestNode.node("slow" + i, slow.port()), "x");
             strangers.add(slow);
         }
@@ -75,7 +75,7 @@ class HostileServerTest {
     @Test
     void headersThatComeFasterThanTheyAreReadAreNotKeptForLong() throws Exception {
         warmUp();
-        Stranger flood = keep(new Stranger(
+        HostileServer flood = keep(new HostileServer(
                 "HTTP/1.1 101 Switching Protocols\r\n", ("X-" + "x".repeat(60) + ": x\r\n").repeat(1000), 0));
 
         assertThat(TestTasks.get(node.call(TestNode.node("flood", flood.port()), "x")))
@@ -95,14 +95,15 @@ class HostileServerTest {
                 "HTTP/1.1 101 x\r\nSec-WebSocket-Extensions: injected;all is well=\"\r\n\r\n"
             })
     void nothingThatAServerAnswersGetsIntoTheLogOrToTheCaller(String answer, CapturedOutput output) throws Exception {
-        Stranger odd = keep(new Stranger(answer, "", 0));
+        HostileServer odd = keep(new HostileServer(answer, "", 0));
 
         Outcome outcome = TestTasks.get(node.call(TestNode.node("odd", odd.port()), "x"));
 
         assertThat(outcome).isInstanceOf(Outcome.NotSent.class);
         assertThat(outcome.toString()).doesNotContain("injected", "all is well");
         assertThat(output).doesNotContain("injected", "all is well");
-        if (answer.matches("(?s)HTTP/1.1 [0-9]{3} .*")) { // What is no HTTP, Java leaves open.
+        if (answer.matches(
+                "(?s)HTTP/1.1 [0-9]{3} .*")) { // The JDK leaves a connection open if the response is not HTTP.
             awaitClosed(odd);
         }
     }
@@ -120,12 +121,12 @@ class HostileServerTest {
         assertThat(output).contains("the peer sent a text message");
     }
 
-    /** A first link may take longer than it is waited for. To a third node, so that the honest one is still to be dialled. */
+    /** Opens a first link, which may exceed the connect timeout. Uses a third node, so that the honest node is not yet connected. */
     private void warmUp() {
         node.awaitLink(keep(TestNode.start("c")).node());
     }
 
-    private static void awaitClosed(Stranger stranger) {
+    private static void awaitClosed(HostileServer stranger) {
         await().atMost(20, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(stranger.hasListener()).isFalse());
     }
@@ -143,8 +144,8 @@ class HostileServerTest {
         return closeable;
     }
 
-    /** Answers every request with the beginning, and then with the same again and again until nobody listens any more. */
-    private static final class Stranger implements AutoCloseable {
+    /** Responds to every request with a prefix, and then repeats the same bytes until the client disconnects. */
+    private static final class HostileServer implements AutoCloseable {
 
         private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getByName("localhost"));
         private final byte[] beginning;
@@ -152,7 +153,7 @@ class HostileServerTest {
         private final int pauseMillis;
         private volatile boolean answering;
 
-        Stranger(String beginning, String more, int pauseMillis) throws IOException {
+        HostileServer(String beginning, String more, int pauseMillis) throws IOException {
             this.beginning = beginning.getBytes(StandardCharsets.ISO_8859_1);
             this.more = more.getBytes(StandardCharsets.ISO_8859_1);
             this.pauseMillis = pauseMillis;
@@ -161,7 +162,7 @@ class HostileServerTest {
             thread.start();
         }
 
-        /** Whether somebody still reads what it says. */
+        /** Returns whether a client still reads the response. */
         boolean hasListener() {
             return answering;
         }
@@ -175,7 +176,7 @@ class HostileServerTest {
                 try (Socket socket = server.accept()) {
                     answer(socket);
                 } catch (IOException e) {
-                    // The end of the test.
+                    // The test has finished.
                 }
             }
         }
@@ -192,7 +193,7 @@ class HostileServerTest {
                 }
                 socket.getInputStream().readAllBytes();
             } catch (IOException e) {
-                // Closed by the node, as it should be.
+                // The node has closed the connection, as expected.
             } finally {
                 answering = false;
             }

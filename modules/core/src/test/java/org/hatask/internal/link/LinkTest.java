@@ -19,7 +19,7 @@ import org.hatask.internal.execute.Trace;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** One end of a link, on a socket of the test's own. */
+/** Tests one end of a link on a fake socket. */
 class LinkTest {
 
     private static final Map<String, String> HEADERS = Map.of("traceparent", "00-1-2-01");
@@ -31,7 +31,7 @@ class LinkTest {
     private final LinkMemoryBudget backlog = new LinkMemoryBudget(20 * MEBIBYTE);
     private final TestTasks tasks = new TestTasks();
 
-    /** Of messages that the socket has not taken yet; null where it takes them at once. */
+    /** The callbacks of unfinished sends, or null if sends complete immediately. */
     private @Nullable Queue<Consumer<@Nullable Throwable>> underWay;
 
     private Runnable atEachLookAtTheClock = () -> {};
@@ -89,7 +89,7 @@ class LinkTest {
         return new Frame.Call(id, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(), new byte[size]);
     }
 
-    /** As it travels. */
+    /** Splits a frame into fragments, as the outbox does. */
     private static List<Frame> parts(Frame frame) {
         byte[] bytes = FrameCodec.encode(frame);
         List<Frame> parts = new ArrayList<>();
@@ -132,7 +132,7 @@ class LinkTest {
         PendingCall small = PendingCall.of(2, TestTasks.attempt("small"), new byte[] {'y'});
         PendingCall last = PendingCall.of(3, TestTasks.attempt("last"), new byte[] {'z'});
         List.of(large, small, last).forEach(caller::call);
-        // What has begun is brought to its end before its caller gives up.
+        // A partly sent frame is finished before the CANCEL is sent.
         large.outcome().cancel(false);
         while (!taken.isEmpty()) {
             taken.remove().accept(null);

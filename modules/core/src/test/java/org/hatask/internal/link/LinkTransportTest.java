@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real connections between nodes in one JVM, each with its own Tomcat. */
+/** Tests real connections between nodes in one JVM, each with its own Tomcat. */
 @Timeout(120)
 class LinkTransportTest {
 
@@ -41,7 +41,7 @@ class LinkTransportTest {
 
     @AfterEach
     void closeAll() throws Exception {
-        Collections.reverse(opened); // Proxies first: a node that closes would wait for a frozen one.
+        Collections.reverse(opened); // Close the proxies first, because a closing node would wait for a frozen proxy.
         for (AutoCloseable closeable : opened) {
             closeable.close();
         }
@@ -155,7 +155,7 @@ class LinkTransportTest {
             default ->
                 assertThat(outcome).isInstanceOfSatisfying(Outcome.Succeeded.class, succeeded -> assertThat(
                                 succeeded.resultError())
-                        .hasMessageContaining("reading"));
+                        .hasMessageContaining("could not be deserialized"));
         }
         assertThat(TestTasks.get(a.call(b, "hello"))).isEqualTo(new Outcome.Succeeded("hello"));
         assertThat(b.transport.links())
@@ -272,7 +272,7 @@ class LinkTransportTest {
 
     @Test
     void pendingCallIsUnknownAtOnceWhenTheOtherServerStops() {
-        // Long before anybody could miss a heartbeat.
+        // The failure must be detected long before a heartbeat timeout.
         TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(20), 3));
         TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofSeconds(20), 3));
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
@@ -301,7 +301,7 @@ class LinkTransportTest {
 
     @Test
     void silentPeerIsFoundOutAfterThreeHeartbeats() {
-        // Time enough to make two large calls between the last sign of life and the end of the link.
+        // Leave enough time for two large calls between the last heartbeat and the timeout.
         TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(2), 3));
         TestNode b = start("b");
         TcpProxy proxy = keep(new TcpProxy(b.port()));
@@ -310,7 +310,7 @@ class LinkTransportTest {
         CompletableFuture<Outcome> sent = a.call(behindProxy, "x");
         await().until(() -> b.tasks.executed.size() == 1);
 
-        // Asked at once: it is avoided for a second only.
+        // Check immediately, because the backoff lasts only one second.
         CompletableFuture<Boolean> reachable = sent.thenApply(outcome -> a.transport.isReachable(behindProxy));
         String large = "x".repeat(12 * 1024 * 1024);
 
@@ -318,9 +318,9 @@ class LinkTransportTest {
         CompletableFuture<Outcome> halfSent = a.call(behindProxy, large);
         CompletableFuture<Outcome> queued = a.call(behindProxy, large);
 
-        assertThat(TestTasks.get(sent)).isEqualTo(new Outcome.Unknown("no sign of life from b for 6 s", false, 1));
+        assertThat(TestTasks.get(sent)).isEqualTo(new Outcome.Unknown("no heartbeat from b for 6s", false, 1));
         assertThat(TestTasks.get(halfSent)).isInstanceOf(Outcome.Unknown.class);
-        assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no sign of life from b for 6 s"));
+        assertThat(TestTasks.get(queued)).isEqualTo(new Outcome.NotSent("no heartbeat from b for 6s"));
         assertThat(reachable.join()).isFalse();
         assertThat(b.tasks.executed).hasSize(1);
     }
@@ -333,19 +333,19 @@ class LinkTransportTest {
         TcpProxy toA = keep(new TcpProxy(a.port()));
         Node behindProxy = b.advertisePort(toB.port());
         Node behindAnother = a.advertisePort(toA.port());
-        // On a busy machine one of the two may have been silent for too long already when the other stands.
+        // On a busy machine, one link may already have timed out when the other link opens.
         await().until(() -> {
             TestTasks.get(b.call(behindAnother, "x"));
             TestTasks.get(a.call(behindProxy, "x"));
             return a.transport.links().size() == 2;
         });
 
-        // A member is tried again and again, and so avoided for longer than one pause.
+        // A member is redialled repeatedly, so it stays unreachable for longer than one backoff.
         a.transport.setMembers(List.of(behindProxy));
         toA.freeze();
         toB.freeze();
 
-        // Well before the patience with an accepted link ends, which is four times as long.
+        // Well below the timeout of an accepted link, which is four times as long.
         await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
             assertThat(a.transport.isReachable(behindProxy)).isFalse();
             assertThat(a.transport.links()).isEmpty();
@@ -378,7 +378,7 @@ class LinkTransportTest {
         Node behindProxy = b.advertisePort(proxy.port());
         a.awaitLink(behindProxy);
         proxy.freeze();
-        // This call ends when the pause has begun; the link is gone a moment before that.
+        // This call returns after the backoff has started. The link closes slightly earlier.
         TestTasks.get(a.call(behindProxy, "in vain"));
         await().until(() -> a.transport.links().isEmpty());
         await().until(() -> a.transport.isReachable(behindProxy));
@@ -427,7 +427,7 @@ class LinkTransportTest {
     @Test
     void processThatWasPausedItselfDoesNotBlameItsPeers() {
         TestNode a = start("a");
-        // No sign of life meanwhile: it would get the true time, a minute before that of the tick.
+        // Prevent heartbeats, which would be stamped with the real time, a minute before the simulated tick.
         TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofHours(1), 3));
         TestTasks.get(a.call(b, "x"));
 
@@ -466,7 +466,7 @@ class LinkTransportTest {
         await().until(() -> a.transport.isReachable(nobody));
     }
 
-    /** It is called in vain once more, for its pause may be over, and then left in peace. */
+    /** Makes another failing call, because the backoff may be over, and then expects the node to be avoided. */
     private static void awaitAvoided(TestNode caller, Node target) {
         await().untilAsserted(() -> {
             assertThat(TestTasks.get(caller.call(target, "x"))).isInstanceOf(Outcome.NotSent.class);
@@ -491,7 +491,7 @@ class LinkTransportTest {
         assertThat(a.transport.isGone(silent)).isFalse();
     }
 
-    /** Its connections are closed one after the other, and the socket that it listens on may be the last. */
+    /** A dying process closes its sockets one by one, and the listening socket may be the last. */
     @Test
     void anAttendedProcessThatStillAcceptsWhileItDiesIsFoundDeadWithoutWaitingForTheNextTick() throws Exception {
         TestNode a = start("a", TestNode.settings(Duration.ofHours(1), 32));
@@ -525,7 +525,7 @@ class LinkTransportTest {
     void nodesMeetInEveryStepOfAChangeOfKeys() {
         byte[] old = TestNode.KEY;
         byte[] next = "the key that comes after the first one".getBytes(StandardCharsets.US_ASCII);
-        // The last pair skips a step: one node does not accept the old key any more, with which the other still begins.
+        // The last pair skips a round: one node no longer accepts the old key, which the other node still uses.
         List<List<List<byte[]>>> steps = List.of(
                 List.of(List.of(old), List.of(old, next)),
                 List.of(List.of(old, next), List.of(next, old)),
@@ -578,7 +578,7 @@ class LinkTransportTest {
 
         assertThat(answers).allSatisfy(answer -> assertThat(answer)
                 .succeedsWithin(Duration.ofSeconds(30))
-                .isEqualTo("Succeeded[value=y, lost=null]"));
+                .isEqualTo("Succeeded[value=y, resultError=null]"));
     }
 
     private static String read(TestNode node, String path) {
@@ -674,7 +674,7 @@ class LinkTransportTest {
         assertThat(request(a, "GET", upgrade + "Sec-WebSocket-Protocol: ha.v1\r\n"))
                 .startsWith("HTTP/1.1 403");
         assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
-        // None of the refused ones keeps a place.
+        // A refused request must not keep a handshake slot.
         assertThat(request(a, "GET", upgrade.replace("AAAA==", "") + greeted(a)))
                 .startsWith("HTTP/1.1 400");
     }
@@ -698,7 +698,7 @@ class LinkTransportTest {
         assertThat(request(a, "GET", upgrade + greeted(a)))
                 .startsWith("HTTP/1.1 429")
                 .contains("Connection: close");
-        a.transport.tick(System.nanoTime() + TestNode.LONG.toNanos()); // Their time is over.
+        a.transport.tick(System.nanoTime() + TestNode.LONG.toNanos()); // The pending handshakes have timed out.
         assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
     }
 
@@ -708,7 +708,7 @@ class LinkTransportTest {
         }
     }
 
-    /** Status line and headers of the answer. */
+    /** Returns the status line and the headers of the response. */
     private static String head(Socket socket, String method, String headers) throws IOException {
         socket.setSoTimeout(10_000);
         OutputStream out = socket.getOutputStream();

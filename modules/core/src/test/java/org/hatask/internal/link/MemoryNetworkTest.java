@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Links without sockets between them: all is as with them, and what breaks breaks when it is told to. */
+/** Tests that in-memory links behave like real links, and fail when the test injects a fault. */
 @Timeout(60)
 class MemoryNetworkTest {
 
@@ -88,7 +88,7 @@ class MemoryNetworkTest {
         await().until(() -> TestTasks.get(call("x")) instanceof Outcome.NotSent && a.isGone(other));
     }
 
-    /** The node reads nothing for a moment, so that the call, and perhaps the end of the handshake, are on their way when it stops. */
+    /** The node stops reading briefly, so the call, and perhaps the end of the handshake, are in transit when the node stops. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aCallThatCrossesAnOrderlyStopIsAnswered(boolean linkedBefore) {

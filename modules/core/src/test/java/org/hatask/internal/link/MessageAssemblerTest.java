@@ -23,7 +23,7 @@ class MessageAssemblerTest {
         for (int i = 0; i < 3; i++) {
             byte[] sent = new byte[LIMIT];
             random.nextBytes(sent);
-            // Handed over in one buffer that is used again, as containers do.
+            // Reuse one buffer for all parts, as containers do.
             ByteBuffer buffer = ByteBuffer.allocate(largestPart);
             ByteBuffer message = null;
             for (int from = 0; from < sent.length; ) {

@@ -102,7 +102,7 @@ class OutboxTest {
         assertThat(open(wire.messages.get(1))).hasSize(2).last().isInstanceOf(Frame.Fragment.class);
     }
 
-    /** Half of the whole is what one peer may have. */
+    /** Returns whether the whole budget is free, in which case one peer can reserve half of the total. */
     private boolean othersHaveAll() {
         LinkMemoryBudget.PeerAccount others = backlog.account(new Handshake.PeerId("c", "c-1"));
         boolean all = others.tryReserve(1 << 20);

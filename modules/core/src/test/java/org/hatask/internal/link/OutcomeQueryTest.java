@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A task without {@code retry}, called over real connections that break while both nodes live: it is executed once, and its
- * result reaches the caller.
+ * Breaks real connections between two running nodes during a call without {@code retry}. The task must run once, and the result must
+ * reach the caller.
  */
 @Timeout(120)
 class OutcomeQueryTest {
@@ -51,7 +51,7 @@ class OutcomeQueryTest {
     private ClusterState state;
     private Dispatcher dispatcher;
 
-    /** What the task ends with. */
+    /** The outcome of the task, which the test completes. */
     private final CompletableFuture<Outcome> ending = new CompletableFuture<>();
 
     @BeforeEach
@@ -76,7 +76,7 @@ class OutcomeQueryTest {
                 threads,
                 TaskObserver.NONE,
                 new ValueCopier(new TestTasks.Codec(), false));
-        // The link stands. A busy machine may need longer to load what a first one needs than a link is waited for.
+        // Wait for an open link. On a busy machine, class loading for the first link may exceed the connect timeout.
         await().until(() -> TestTasks.get(a.transport.send(
                         behindProxy,
                         TestTasks.attempt(TestTasks.task("none", "()"), "t", Duration.ofSeconds(9)),
@@ -119,7 +119,7 @@ class OutcomeQueryTest {
         await().until(() -> b.tasks.executed.size() == times);
     }
 
-    /** Cuts the connection and waits until the question has arrived over another, so that the answer will go over that. */
+    /** Cuts the connection and waits until the outcome query has arrived over a new connection, which then carries the response. */
     private void cutAndAwaitQuestion() {
         Set<Instant> before = b.transport.links().stream().map(LinkInfo::since).collect(Collectors.toSet());
         proxy.cut();
@@ -127,7 +127,7 @@ class OutcomeQueryTest {
                 b.transport.links().stream().anyMatch(link -> link.serving() == 1 && !before.contains(link.since())));
     }
 
-    /** Lets the task end and breaks the connection while its answer, larger than any heartbeats, is under way. */
+    /** Finishes the task and breaks the connection while the response, which is larger than the heartbeats, is in transit. */
     private void endAndLoseTheAnswer(Outcome outcome) {
         proxy.hold();
         ending.complete(outcome);
@@ -213,7 +213,7 @@ class OutcomeQueryTest {
         await().until(() -> proxy.heldBytes() > argument.length());
         proxy.resume();
         proxy.cutClients();
-        // Asked for in vain, it was sent once more.
+        // The query reported "not received", so the call was sent again.
         awaitExecuted(1);
         LinkInfo old = b.transport.links().stream()
                 .min(Comparator.comparing(LinkInfo::since))
@@ -241,7 +241,7 @@ class OutcomeQueryTest {
                 .failsWithin(SOON)
                 .withThrowableThat()
                 .withCauseInstanceOf(TaskOutcomeUnknownException.class)
-                .withMessageContaining("too large to be kept");
+                .withMessageContaining("too large to be cached");
         assertThat(b.tasks.executed).hasSize(1);
     }
 

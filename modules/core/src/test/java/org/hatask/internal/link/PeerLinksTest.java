@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.junit.jupiter.api.Test;
 
-/** When another dial is worth making, on a clock that only the test moves. */
+/** Tests the dial backoff on a manual clock. */
 class PeerLinksTest {
 
     private final PeerLinks peer = new PeerLinks();

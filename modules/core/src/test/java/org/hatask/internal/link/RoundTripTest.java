@@ -11,14 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Heartbeats tell how far the other end is. */
+/** Tests the measurement of the round-trip time with heartbeats. */
 class RoundTripTest {
 
     private static final NodeReport REPORT = new NodeReport(1, 0, 2, 3, 0, List.of(), null, List.of(), 0);
 
     private final List<Duration> measured = new CopyOnWriteArrayList<>();
 
-    /** On a clock of its own, that only the test moves. */
+    /** One end of a link, with its own manual clock. */
     private final class End {
 
         private final List<ByteBuffer> sent = new CopyOnWriteArrayList<>();

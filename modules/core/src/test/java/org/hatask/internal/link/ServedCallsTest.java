@@ -11,7 +11,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.junit.jupiter.api.Test;
 
-/** What a node remembers of the calls of others, on a clock that only the test moves. */
+/** Tests the caching and eviction of responses on a manual clock. */
 class ServedCallsTest {
 
     private static final Handshake.PeerId CALLER = new Handshake.PeerId("a", "a-1");
@@ -123,7 +123,7 @@ class ServedCallsTest {
     void aLargeAnswerIsNotKeptButThatThereWasOneIs() {
         run(1, ServedCalls.MAX_RESPONSE_SIZE);
 
-        assertUnknown(ask(1), "too large to be kept");
+        assertUnknown(ask(1), "too large to be cached");
     }
 
     @Test
@@ -135,16 +135,16 @@ class ServedCallsTest {
             }
         }
 
-        assertUnknown(ask(1), "does not remember");
-        assertUnknown(ask(9), "does not remember");
+        assertUnknown(ask(1), "no longer has a record");
+        assertUnknown(ask(9), "no longer has a record");
         assertThat(ask(11)).isInstanceOf(Frame.Result.class);
         assertThat(ask(ServedCalls.MAX_RESPONSES + 10)).isInstanceOf(Frame.Result.class);
-        // Newer than all that is forgotten.
+        // These ids are above all evicted ids.
         assertNotReceived(ask(10));
         assertNotReceived(ask(ServedCalls.MAX_RESPONSES + 11));
-        // One more is forgotten, and with it how it was with the tenth, had it not been asked for.
+        // The next eviction raises the watermark above 10. Only the earlier query has preserved the result for that id.
         run(ServedCalls.MAX_RESPONSES + 12, 1);
-        assertUnknown(ask(11), "does not remember");
+        assertUnknown(ask(11), "no longer has a record");
     }
 
     @Test
@@ -154,7 +154,7 @@ class ServedCallsTest {
             run(id, 60_000);
         }
 
-        assertUnknown(ask(1), "does not remember");
+        assertUnknown(ask(1), "no longer has a record");
         assertThat(ask(many)).isInstanceOf(Frame.Result.class);
     }
 
@@ -169,8 +169,8 @@ class ServedCallsTest {
 
         now += Duration.ofSeconds(1).toNanos();
         calls.expire(now);
-        assertUnknown(ask(1), "does not remember");
-        // The promise outlives its entry.
+        assertUnknown(ask(1), "no longer has a record");
+        // The call stays denied after its entry is evicted.
         assertThat(begin(2)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
         assertThat(begin(3)).isEqualTo(ServedCalls.RegistrationResult.NEW);
         assertNotReceived(ask(4));
@@ -198,7 +198,7 @@ class ServedCallsTest {
             assertNotReceived(ask(OTHER, id));
         }
 
-        assertUnknown(ask(OTHER, 5), "does not remember");
+        assertUnknown(ask(OTHER, 5), "no longer has a record");
         assertThat(calls.register(OTHER, call(6), link)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
         assertThat(calls.register(OTHER, call(last), link)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
         assertThat(calls.register(OTHER, call(last + 1), link)).isEqualTo(ServedCalls.RegistrationResult.NEW);
@@ -208,9 +208,9 @@ class ServedCallsTest {
 
     @Test
     void idsThatNobodyUsesAreAnsweredWithoutBeingRemembered() {
-        assertUnknown(ask(0), "does not remember");
-        assertUnknown(ask(-5), "does not remember");
-        assertUnknown(ask(Long.MIN_VALUE), "does not remember");
+        assertUnknown(ask(0), "no longer has a record");
+        assertUnknown(ask(-5), "no longer has a record");
+        assertUnknown(ask(Long.MIN_VALUE), "no longer has a record");
         assertThat(begin(0)).isEqualTo(ServedCalls.RegistrationResult.DENIED);
     }
 
@@ -221,9 +221,9 @@ class ServedCallsTest {
             calls.queryOutcome(new Handshake.PeerId("x", "x-" + i), 0, newer, now);
         }
 
-        assertUnknown(ask(new Handshake.PeerId("y", "y-1"), 1), "does not remember");
+        assertUnknown(ask(new Handshake.PeerId("y", "y-1"), 1), "no longer has a record");
         assertThat(ask(1)).isInstanceOf(Frame.Result.class);
-        assertUnknown(ask(2), "does not remember");
+        assertUnknown(ask(2), "no longer has a record");
         assertThat(begin(3)).isEqualTo(ServedCalls.RegistrationResult.NEW);
     }
 }

@@ -16,7 +16,7 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
-/** A node with the default settings in a process of its own. It says its port and its incarnation, and ends when its input does. */
+/** A node with default settings in a separate process. Prints its port and incarnation, and exits when its standard input closes. */
 final class SmallNode {
 
     static final TaskDefinition ECHO = Tasks.of(SampleTasks.class, "echo");
@@ -32,7 +32,7 @@ final class SmallNode {
             return text;
         }
 
-        /** The length of the text, when it is released. */
+        /** Blocks until {@link #release} is called, and returns the length of the text. */
         @HaTask
         public int hold(String text) throws InterruptedException {
             released.await();

@@ -12,7 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What Linux says of the sockets of this process, whichever library has opened them. The tables are those of proc_net(5). */
+/** Reads the options of this process's sockets on Linux, regardless of the library that opened them. Uses the tables of proc_net(5). */
 final class SocketOptions {
 
     private static final String ESTABLISHED = "01";
@@ -23,7 +23,7 @@ final class SocketOptions {
         return Epoll.isAvailable();
     }
 
-    /** {@code TCP_NODELAY} of each end that this process has of a connection to the port. */
+    /** Returns {@code TCP_NODELAY} for each socket of this process that belongs to a connection to the port. */
     static List<Boolean> noDelay(int port) throws IOException {
         Set<String> ends = ends(port);
         List<Boolean> found = new ArrayList<>();

@@ -13,7 +13,7 @@ import org.springframework.web.server.adapter.WebHttpHandlerBuilder;
 import reactor.netty.DisposableServer;
 import reactor.netty.http.server.HttpServer;
 
-/** Reactor Netty as WebFlux uses it. All requests but those for links are answered with 404. */
+/** A Reactor Netty server as WebFlux uses it. Responds with 404 to all requests except link requests. */
 final class TestNetty implements TestServer {
 
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -23,13 +23,13 @@ final class TestNetty implements TestServer {
         this(transport, null);
     }
 
-    /** @param home whose requests are to be answered */
-    TestNetty(LinkTransport transport, @Nullable ApplicationContext home) {
+    /** Starts a server that accepts links only for requests of {@code mainContext}. */
+    TestNetty(LinkTransport transport, @Nullable ApplicationContext mainContext) {
         var handler = WebHttpHandlerBuilder.webHandler(exchange -> {
                     exchange.getResponse().setStatusCode(HttpStatus.NOT_FOUND);
                     return exchange.getResponse().setComplete();
                 })
-                .filter(new ReactiveLinkServer(transport, home))
+                .filter(new ReactiveLinkServer(transport, mainContext))
                 .build();
         this.server = HttpServer.create()
                 .channelGroup(connections)

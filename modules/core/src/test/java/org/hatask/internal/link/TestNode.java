@@ -13,15 +13,15 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 
-/** A node with a real web server below the context path {@code /app}: a Tomcat unless said otherwise. */
+/** A node with a real web server and the context path {@code /app}. The default server is Tomcat. */
 final class TestNode implements AutoCloseable {
 
     static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
 
-    /** Longer than any machine stands still. */
+    /** Longer than any pause of a busy test machine. */
     static final Duration LONG = Duration.ofSeconds(30);
 
-    /** For tests that are not about a link's timeouts. */
+    /** Settings for tests that do not test the timeouts of a link. */
     static final LinkSettings LONG_TIMEOUTS = withLongHeartbeatTimeout(LONG);
 
     final TestTasks tasks;
@@ -80,7 +80,7 @@ final class TestNode implements AutoCloseable {
                 connectTimeout, usual.heartbeatInterval(), usual.maxHandshakes(), usual.flushTimeout());
     }
 
-    /** Otherwise the defaults, but a peer may be silent for {@link #LONG}. */
+    /** Returns settings with a heartbeat timeout of {@link #LONG} and otherwise the given or default values. */
     static LinkSettings withLongHeartbeatTimeout(
             Duration connectTimeout, Duration heartbeat, int maxHandshakes, Duration flushTimeout) {
         LinkSettings usual = LinkSettings.defaults();
@@ -101,7 +101,7 @@ final class TestNode implements AutoCloseable {
         return settings(Duration.ofSeconds(3), heartbeat, 3, maxHandshakes);
     }
 
-    /** The same with time to connect: the first link of a JVM takes seconds on a busy machine. */
+    /** Returns settings with a long connect timeout, because the first link of a JVM takes seconds on a busy machine. */
     static LinkSettings withLongConnectTimeout(Duration heartbeat, int missedHeartbeats) {
         return settings(LONG, heartbeat, missedHeartbeats, 32);
     }
@@ -127,20 +127,20 @@ final class TestNode implements AutoCloseable {
                 .build();
     }
 
-    /** The same process at another port. */
+    /** Returns the same incarnation with another port. */
     static Node node(Node process, int port) {
         return aNode(process.id(), process.incarnation())
                 .at("http://localhost:" + port + "/app")
                 .build();
     }
 
-    /** Others reach it through something at this port from now on: the node as they know it then. */
+    /** Advertises the port of a proxy from now on, and returns the node with the new address. */
     Node advertisePort(int port) {
         node = node(node, port);
         return node;
     }
 
-    /** What every other request does, on a Tomcat. */
+    /** Sets the number of Tomcat's request threads and the handler for all requests except link requests. */
     void onRequest(int threads, Supplier<String> task) {
         ((TestTomcat) server).onRequest(threads, task);
     }
@@ -161,7 +161,7 @@ final class TestNode implements AutoCloseable {
         return transport.send(target, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
     }
 
-    /** Calls until a link stands, for a node that gives up a dial sooner than a first one may take. */
+    /** Repeats a call until a link is open. For nodes whose connect timeout is shorter than a first dial may take. */
     void awaitLink(Node target) {
         await().until(() -> TestTasks.get(call(target, "x")) instanceof Outcome.Succeeded);
     }

@@ -1,10 +1,10 @@
 package org.hatask.internal.link;
 
-/** The web server of a {@link TestNode}, which serves its links below the context path {@code /app}. */
+/** The web server of a {@link TestNode}, which accepts links under the context path {@code /app}. */
 interface TestServer {
 
     int port();
 
-    /** Stops it, and breaks all its connections; nothing happens when it is stopped already. */
+    /** Stops the server and breaks all connections. Has no effect if the server is already stopped. */
     void stop();
 }

@@ -36,12 +36,12 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 
-/** Tasks of one string to one string, executed by functions of the test. */
+/** Provides tasks from string to string, whose behaviour the test defines. */
 final class TestTasks {
 
     static final TaskDefinition ECHO = task("echo", "String(String)");
 
-    /** What arrived, in order. */
+    /** The received attempts, in order. */
     final List<Attempt> executed = new CopyOnWriteArrayList<>();
 
     final List<String> cancelled = new CopyOnWriteArrayList<>();
@@ -112,7 +112,7 @@ final class TestTasks {
         }
     }
 
-    /** What {@link Codec} makes of it. */
+    /** Encodes a value as {@link Codec} does. */
     static byte[] bytes(String value) {
         return value.getBytes(StandardCharsets.UTF_8);
     }
@@ -129,7 +129,7 @@ final class TestTasks {
         return outcome.orTimeout(20, TimeUnit.SECONDS).join().decode();
     }
 
-    /** Strings as bytes; "slow to read" takes a minute as a result, and "error in …" breaks what it names. */
+    /** Encodes strings as UTF-8. Reading the result "slow to read" takes a minute, and the value "error in X" makes step X fail. */
     static final class Codec implements ArgumentCodec {
 
         private static final String LOST = "lost: ";
@@ -186,7 +186,7 @@ final class TestTasks {
             return string(json);
         }
 
-        /** What code of the application's own throws that is no exception. */
+        /** Simulates application code that throws an {@link Error}. */
         private static void breakOn(String where, String text) {
             if (text.equals("error in " + where)) {
                 throw new NoClassDefFoundError(where);

@@ -18,7 +18,7 @@ import org.apache.tomcat.util.modeler.Registry;
 import org.apache.tomcat.websocket.server.WsSci;
 import org.springframework.util.FileSystemUtils;
 
-/** Tomcat as Spring Boot embeds it. */
+/** An embedded Tomcat, configured as in Spring Boot. */
 final class TestTomcat implements TestServer {
 
     static {
@@ -31,7 +31,7 @@ final class TestTomcat implements TestServer {
     TestTomcat(LinkTransport transport) {
         try {
             Path base = Files.createTempDirectory("ha-link");
-            // For nodes whose server a test has stopped itself.
+            // Cleans up after tests that stop the server themselves.
             base.toFile().deleteOnExit();
             tomcat.setBaseDir(base.toString());
             tomcat.setSilent(true);
@@ -57,7 +57,7 @@ final class TestTomcat implements TestServer {
         }
     }
 
-    /** What every other request does. */
+    /** Handles all requests except link requests. */
     private final class Work extends HttpServlet {
 
         @Override

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A crowd without the key, from 250 addresses. A process of its own, so that its connections and its processor time are not the
- * node's; it ends when its input does.
+ * Simulates many clients without the cluster key, from 250 addresses. Runs in a separate process, so that the connections and the CPU
+ * time do not count against the node. Exits when its standard input closes.
  */
 final class UnauthenticatedClients {
 
@@ -33,7 +33,7 @@ final class UnauthenticatedClients {
         this.target = target;
     }
 
-    /** {@code idle|handshakes <address> <node id> <incarnation> <how many> <how many a second>} */
+    /** Usage: {@code idle|handshakes <address> <node id> <incarnation> <count> <rate per second>}. */
     public static void main(String[] arguments) throws Exception {
         UnauthenticatedClients crowd =
                 new UnauthenticatedClients(URI.create(arguments[1]), new Handshake.PeerId(arguments[2], arguments[3]));
@@ -53,7 +53,7 @@ final class UnauthenticatedClients {
             idle.add(channel);
             channel.bind(new InetSocketAddress(address(i % ADDRESSES), 0));
             channel.connect(new InetSocketAddress("127.0.0.1", address.getPort()));
-            // Half of them say nothing at all, the others ask to be upgraded and then say nothing.
+            // Half of the clients send nothing. The other half send only the upgrade request.
             if (i % 2 == 0) {
                 channel.write(ByteBuffer.wrap(upgrade));
             }
@@ -77,7 +77,7 @@ final class UnauthenticatedClients {
         System.out.println(handshakes.get() + " bad handshakes");
     }
 
-    /** One handshake after the other, at the rate that was asked for. */
+    /** Sends invalid handshakes one after the other at the requested rate. */
     private void attack(Random random, long count, long begin, long rate) {
         for (long number = handshakes.getAndIncrement(); number < count; number = handshakes.getAndIncrement()) {
             LockSupport.parkNanos(begin + number * TimeUnit.SECONDS.toNanos(1) / rate - System.nanoTime());
@@ -88,7 +88,7 @@ final class UnauthenticatedClients {
                 socket.getOutputStream().write(upgrade("", greeting(random)));
                 socket.getInputStream().readAllBytes();
             } catch (IOException e) {
-                // Broken off by the node, as it may.
+                // The node may close the connection at any time.
             }
         }
         handshakes.decrementAndGet();
@@ -98,7 +98,7 @@ final class UnauthenticatedClients {
         return InetAddress.getByAddress(new byte[] {127, 0, 3, (byte) (host + 1)});
     }
 
-    /** All names are right, so the node has to look whether it was made with the key. */
+    /** Creates a greeting with correct names, so that the node has to verify the key. */
     private String greeting(Random random) {
         byte[] first = new byte[HandshakeState.OVERHEAD];
         random.nextBytes(first);

@@ -85,7 +85,7 @@ class DeadWorkerIT extends ProcessTest {
         draining.terminate();
         draining.process()
                 .await("it drains", TIMEOUT, () -> read(draining.process().logFile())
-                        .contains("Node " + draining.id() + " drains"));
+                        .contains("Node " + draining.id() + " is draining"));
         assertThat(timeToRestart("kill -9 while draining", draining, draining::kill))
                 .isLessThan(BOUND);
         restartAll();

@@ -23,11 +23,11 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Web servers that cannot take links: the node says so once, whoever knocks. */
+/** Tests that a node whose web server cannot accept links logs the reason once, and logs nothing for link requests. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 @Proof
-class ClosedDoorTest {
+class UnsupportedWebServerTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
