@@ -55,45 +55,47 @@ public final class Dispatcher implements AutoCloseable {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private volatile @Nullable Long lastStop;
 
-    /** Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for. */
+    /**
+     * Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for.
+     */
     private volatile AtomicInteger openCalls = new AtomicInteger();
 
     /** The state that all calls of one task share. One record holds all parts, so that a call needs only one lookup. */
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
 
     /**
-     * @param fitness tracks which nodes are healthy
+     * @param healthGate tracks which nodes are healthy
      * @param manualPromotion whether only an operator appoints the master, so that there are no elections
      * @param loads counts this node's attempts on other nodes
      * @param budget limits the number of retries
      * @param electionWait how long a call waits for a node that can accept the call
      * @param callbacks runs the later steps of asynchronous calls, and the callbacks on their futures
      * @param observer is notified of every call
-     * @param byValue copies the arguments and results of local attempts
+     * @param copier copies the arguments and results of local attempts
      */
     public Dispatcher(
             ClusterState cluster,
             TaskExecutor executor,
             TaskTransport transport,
             NodeChooser chooser,
-            NodeHealthGate fitness,
+            NodeHealthGate healthGate,
             boolean manualPromotion,
             NodeLoads loads,
             RetryBudget budget,
             Duration electionWait,
             Executor callbacks,
             TaskObserver observer,
-            ValueCopier byValue) {
+            ValueCopier copier) {
         this.cluster = cluster;
         this.executor = executor;
         this.transport = transport;
         this.loads = loads;
         this.budget = budget;
         this.callbacks = callbacks;
-        this.copier = byValue;
+        this.copier = copier;
         this.taskIds = new TaskIds(cluster.view().self().incarnation());
         Predicate<Node> gone = node -> !isSelf(node) && transport.isGone(node);
-        this.explainer = new Explainer(chooser, fitness, budget, System::nanoTime, Clock.systemUTC());
+        this.explainer = new Explainer(chooser, healthGate, budget, System::nanoTime, Clock.systemUTC());
         cluster.addListener((before, after) -> {
             if (Stream.concat(before.members().stream(), after.members().stream())
                     .anyMatch(node -> node.state() == NodeState.DRAINING)) {
@@ -103,7 +105,7 @@ public final class Dispatcher implements AutoCloseable {
         this.environment = new Execution.Environment(
                 cluster::view,
                 chooser,
-                fitness,
+                healthGate,
                 manualPromotion ? MasterWaitPolicy.manual(gone) : MasterWaitPolicy.ELECTED,
                 stopped::isDone,
                 electionWait,
@@ -309,7 +311,10 @@ public final class Dispatcher implements AutoCloseable {
             }
         }
 
-        /** Runs a later step. Callbacks on the result continue the caller's work, so their calls have the depth of this one. */
+        /**
+         * Runs a later step. Callbacks on the result continue the caller's work, so their calls have the depth of this
+         * one.
+         */
         private void resume(Runnable step) {
             callbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
                 step.run();

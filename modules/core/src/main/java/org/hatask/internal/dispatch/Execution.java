@@ -76,7 +76,10 @@ final class Execution {
      */
     static final Duration NESTED_MAX_WAIT = Duration.ofSeconds(3);
 
-    /** How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in a loop. */
+    /**
+     * How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in
+     * a loop.
+     */
     static final int MAX_RERUNS = 10;
 
     /** How long a node may take to restart after a graceful stop, as a multiple of {@code ha.election.wait}. */
@@ -132,7 +135,7 @@ final class Execution {
     /** The attempt in progress, with the objects that must be notified of its outcome. */
     private record CurrentAttempt(
             Attempt attempt,
-            NodeHealthGate.AttemptPermit trial,
+            NodeHealthGate.AttemptPermit permit,
             DecisionLog.LoggedDecision decision,
             TaskObserver.AttemptObserver observed,
             long sinceNanos) {}
@@ -150,8 +153,8 @@ final class Execution {
      *
      * @param view supplies the current view of the cluster
      * @param chooser chooses among the candidates
-     * @param fitness tracks which nodes are healthy, and is notified of every attempt
-     * @param outlook decides whether a call should wait for a master
+     * @param healthGate tracks which nodes are healthy, and is notified of every attempt
+     * @param masterWaitPolicy decides whether a call should wait for a master
      * @param stopped whether this node has left the cluster and can no longer send or execute calls
      * @param electionWait how long a call waits for a node that can accept the call
      * @param lastStop when a member was last seen stopping gracefully, on the monotonic clock; null if never
@@ -162,8 +165,8 @@ final class Execution {
     record Environment(
             Supplier<ClusterView> view,
             NodeChooser chooser,
-            NodeHealthGate fitness,
-            MasterWaitPolicy outlook,
+            NodeHealthGate healthGate,
+            MasterWaitPolicy masterWaitPolicy,
             BooleanSupplier stopped,
             Duration electionWait,
             Supplier<@Nullable Long> lastStop,
@@ -324,11 +327,11 @@ final class Execution {
         }
         List<Node> fresh = without(open, attempted);
         List<Node> choice = fresh.isEmpty() ? open : fresh;
-        List<Node> fit = environment.fitness().admitNodes(choice);
+        List<Node> fit = environment.healthGate().admitNodes(choice);
         if (fit.isEmpty() && choice.size() < open.size()) {
-            fit = environment.fitness().admitNodes(open);
+            fit = environment.healthGate().admitNodes(open);
         }
-        return fit.isEmpty() ? environment.fitness().fallbackNodes(choice) : fit;
+        return fit.isEmpty() ? environment.healthGate().fallbackNodes(choice) : fit;
     }
 
     /**
@@ -341,15 +344,15 @@ final class Execution {
             if (node == null) {
                 return null;
             }
-            NodeHealthGate.AttemptPermit trial =
-                    environment.fitness().startAttempt(node, attempt, left.size() == 1, now);
-            if (trial != null) {
+            NodeHealthGate.AttemptPermit permit =
+                    environment.healthGate().startAttempt(node, attempt, left.size() == 1, now);
+            if (permit != null) {
                 TaskObserver.AttemptObserver attemptObserver =
                         observed.attemptStarted(node, attempt, node.isSameProcessAs(self));
                 Attempt traced = attempt.withTrace(attemptObserver.trace());
                 current = new CurrentAttempt(
                         traced,
-                        trial,
+                        permit,
                         decisions.add(now, taskId, attempt.number(), node, choice.size()),
                         attemptObserver,
                         now);
@@ -360,7 +363,7 @@ final class Execution {
     }
 
     private List<Node> withoutForcedOpen(List<Node> nodes) {
-        List<Node> allowed = environment.fitness().withoutForcedOpen(nodes);
+        List<Node> allowed = environment.healthGate().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
             lastObstacle = "the circuit breakers of all candidate nodes were forced open manually";
             onlyBusy = false;
@@ -403,7 +406,7 @@ final class Execution {
         // The shutdown interrupts the parent, which then runs again. An exception from this call would fail it instead.
         boolean untilInterrupted = depth > 0 && view.self().state() == NodeState.DRAINING && view.isJoined();
         Optional<String> reasonNotToWait = task.role() == Role.MASTER && !untilInterrupted
-                ? environment.outlook().reasonNotToWait(view)
+                ? environment.masterWaitPolicy().reasonNotToWait(view)
                 : Optional.empty();
         if (reasonNotToWait.isPresent()) {
             return failUndispatched(new NoMasterException(
@@ -415,7 +418,8 @@ final class Execution {
         if (noCandidate) {
             onlyBusy = false;
         }
-        // If the nodes are only busy, wait until the deadline. For any other obstacle, wait as long as for an election.
+        // If the nodes are only busy, a top-level call waits until its deadline.
+        // For any other obstacle, the call waits as long as for an election.
         long waitLimit = onlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
         boolean unlimited = onlyBusy ? depth == 0 : untilInterrupted;
         long until = unlimited || attemptDeadline - waitLimit < 0 ? attemptDeadline : waitLimit;
@@ -442,7 +446,9 @@ final class Execution {
         return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)), obstacle);
     }
 
-    /** Waits longer while a node restarts: the only worker of a two-node cluster may need more time than an election. */
+    /**
+     * Waits longer while a node restarts: the only worker of a two-node cluster may need more time than an election.
+     */
     private long endOfWaitForNode(ClusterView view) {
         long wait = environment.electionWait().toNanos();
         Long stop = environment.lastStop().get();
@@ -543,7 +549,7 @@ final class Execution {
         if (active != null) {
             current = null;
             readClock();
-            active.trial().abandon();
+            active.permit().abandon();
             active.observed().finished(new Outcome.Cancelled(), now - active.sinceNanos());
         }
         if (end == null && !abandoned) {
@@ -623,7 +629,7 @@ final class Execution {
         CurrentAttempt active = current;
         if (active != null) {
             current = null;
-            active.trial().complete(outcome, now);
+            active.permit().complete(outcome, now);
             active.decision().recordOutcome(outcome);
             active.observed().finished(outcome, now - active.sinceNanos());
         }

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class Explainer {
 
     private final NodeChooser chooser;
-    private final NodeHealthGate fitness;
+    private final NodeHealthGate healthGate;
     private final RetryBudget budget;
     private final LongSupplier nanoTime;
     private final Clock clock;
 
-    Explainer(NodeChooser chooser, NodeHealthGate fitness, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
+    Explainer(NodeChooser chooser, NodeHealthGate healthGate, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
         this.chooser = chooser;
-        this.fitness = fitness;
+        this.healthGate = healthGate;
         this.budget = budget;
         this.nanoTime = nanoTime;
         this.clock = clock;
@@ -65,9 +65,9 @@ final class Explainer {
                 excluded.put(node.incarnation(), reason);
             }
         }
-        List<Node> allowed = fitness.withoutForcedOpen(open);
-        List<Node> fit = fitness.availableNodes(allowed);
-        List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? fitness.fallbackNodes(allowed) : fit;
+        List<Node> allowed = healthGate.withoutForcedOpen(open);
+        List<Node> fit = healthGate.availableNodes(allowed);
+        List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? healthGate.fallbackNodes(allowed) : fit;
         open.stream()
                 .filter(node -> !chosenFrom.contains(node))
                 .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node)));
@@ -75,7 +75,7 @@ final class Explainer {
     }
 
     private String describeUnhealthy(Node node) {
-        NodeCondition condition = fitness.condition(node);
+        NodeCondition condition = healthGate.condition(node);
         return "the node is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }
 

@@ -29,7 +29,8 @@ public final class RoleRouter {
     }
 
     /**
-     * Returns the draining nodes that may execute a call for which there is no other node. The task is not a {@code MASTER} task.
+     * Returns the draining nodes that may execute a call for which there is no other node. The task is not a
+     * {@code MASTER} task.
      *
      * @param nested whether a task makes the call; a node that an operator has drained takes only such calls
      */

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the arguments of an attempt, on the attempt's thread: deserializing the application's types may take long, block and fail. */
+/**
+ * Supplies the arguments of an attempt, on the attempt's thread: deserializing the application's types may take long,
+ * block and fail.
+ */
 @FunctionalInterface
 public interface ArgumentSource extends Supplier<@Nullable Object[]> {
 

@@ -108,7 +108,9 @@ final class CallEstimates {
         return new Estimate(longest, slow.isEmpty() && quickBefore);
     }
 
-    /** Returns the 90th percentile of the task's recent durations, or null if the task has never succeeded on this node. */
+    /**
+     * Returns the 90th percentile of the task's recent durations, or null if the task has never succeeded on this node.
+     */
     @Nullable
     Duration usualDuration(String task) {
         RecentDurations last = durations.apply(task);

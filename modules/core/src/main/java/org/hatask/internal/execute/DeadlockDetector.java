@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: waits for a lock, for the connections of a pool, and for
- * threads when a task makes its calls on threads of its own.
+ * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: waits for a lock, for the
+ * connections of a pool, and for threads when a task makes its calls on threads of its own.
  *
  * <p>Any thread may register a call. Only the watchdog thread calls {@link #check}.
  */
@@ -44,8 +44,8 @@ final class DeadlockDetector {
             List.of("jdk.internal.net.http.", "org.springframework.http.client.");
 
     /**
-     * How many checks a pool must stay exhausted before a task fails whose caller is not one of the holders. That caller may be a
-     * transaction on another node, but the holders may also just wait for slow tasks.
+     * How many checks a pool must stay exhausted before a task fails whose caller is not one of the holders. That
+     * caller may be a transaction on another node, but the holders may also just wait for slow tasks.
      */
     private static final int UNPROVEN_CHECKS = 6;
 
@@ -73,7 +73,10 @@ final class DeadlockDetector {
     /** The number of consecutive checks that found these holders again. */
     private int stalledChecks;
 
-    /** Positive for a few checks after a deadlock. The next callers in the queue of the pool usually cause the same deadlock. */
+    /**
+     * Positive for a few checks after a deadlock. The next callers in the queue of the pool usually cause the same
+     * deadlock.
+     */
     private int alertChecks;
 
     DeadlockDetector(boolean virtualThreads) {

@@ -78,7 +78,10 @@ final class Drain {
     private final long restartDeadline;
     private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
-    /** The attempts that were running when this drain interrupted some. They are waited for even if they ignore the interrupt. */
+    /**
+     * The attempts that were running when this drain interrupted some. They are waited for even if they ignore the
+     * interrupt.
+     */
     private final Set<RunningAttempt> interrupted = ConcurrentHashMap.newKeySet();
 
     private volatile DrainPhase phase = DrainPhase.SERVING;
@@ -165,7 +168,10 @@ final class Drain {
         estimates.recordSuccess(attempt, took);
     }
 
-    /** Only a shallower attempt can wait for the call. So a stream of nested calls from elsewhere cannot keep the drain open. */
+    /**
+     * Only a shallower attempt can wait for the call. So a stream of nested calls from elsewhere cannot keep the drain
+     * open.
+     */
     private boolean mayEnclose(RunningAttempt entry, Attempt call) {
         return entry.hasStarted()
                 && entry.details().depth() < call.depth()

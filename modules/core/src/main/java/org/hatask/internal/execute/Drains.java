@@ -20,8 +20,9 @@ import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Drain}s of one executor: one for each partition that is being handed over, and one for the shutdown of the node. Decides
- * which attempts may start meanwhile. {@code MASTER} attempts belong to the drain of their partition, all others to the node's. Thread-safe.
+ * The {@link Drain}s of one executor: one for each partition that is being handed over, and one for the shutdown of the
+ * node. Decides which attempts may start meanwhile. {@code MASTER} attempts belong to the drain of their partition, all
+ * others to the node's. Thread-safe.
  */
 public final class Drains {
 
@@ -88,7 +89,8 @@ public final class Drains {
     /**
      * Starts the shutdown of the node. Hand-overs that start later share its deadline.
      *
-     * @return completes when the attempts that are not {@code MASTER} attempts have finished, with false if some ignore the interrupt
+     * @return completes when the attempts that are not {@code MASTER} attempts have finished, with false if some ignore
+     *     the interrupt
      */
     public CompletableFuture<Boolean> shutDown(String nodeId, DrainLimits limits, DrainPeers peers) {
         Set<RunningAttempt> initial = Set.copyOf(running);
@@ -216,7 +218,10 @@ public final class Drains {
         return shutdown != null || closed;
     }
 
-    /** Sets the names of the stored tasks that running attempts wait for and no other node can execute. They may start during a drain. */
+    /**
+     * Sets the names of the stored tasks that running attempts wait for and no other node can execute. They may start
+     * during a drain.
+     */
     public void setAwaitedTasks(Set<String> names) {
         awaitedTasks = names;
     }

@@ -168,7 +168,10 @@ final class FairPool {
         }
     }
 
-    /** Wakes a thread if waiting work could start. The watchdog calls this too, in case a thread failed or could not be started. */
+    /**
+     * Wakes a thread if waiting work could start. The watchdog calls this too, in case a thread failed or could not be
+     * started.
+     */
     void resume() {
         synchronized (waiting) {
             if (waking || waitingCount == 0 || !canStartAny()) {
@@ -249,9 +252,9 @@ final class FairPool {
     }
 
     /**
-     * Starts waiting work beyond the limit for each task whose running work has not changed since the previous call and only waits for other
-     * threads. That work may be waiting for calls in this queue, whose depth is unknown because another thread made them. The newest work
-     * starts first, since a nested call arrives after its parent.
+     * Starts waiting work beyond the limit for each task whose running work has not changed since the previous call and
+     * only waits for other threads. That work may be waiting for calls in this queue, whose depth is unknown because
+     * another thread made them. The newest work starts first, since a nested call arrives after its parent.
      *
      * @param isJoining whether a thread waits for the work of another thread
      */

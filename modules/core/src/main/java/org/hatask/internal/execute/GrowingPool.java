@@ -13,8 +13,8 @@ import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs callbacks of the application on a few threads, and adds threads while all of them wait for futures. A callback may wait for a future that
- * only a later callback completes, so any fixed number of threads could deadlock.
+ * Runs callbacks of the application on a few threads, and adds threads while all of them wait for futures. A callback
+ * may wait for a future that only a later callback completes, so any fixed number of threads could deadlock.
  */
 public final class GrowingPool extends ThreadPoolExecutor {
 

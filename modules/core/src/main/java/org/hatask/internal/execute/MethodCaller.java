@@ -36,7 +36,10 @@ final class MethodCaller {
     private final ThreadState threadState;
     private final OutcomeListener listener;
 
-    /** Cancels futures, whose callbacks may block. Never closed, because attempts are still stopped after the executor has closed. */
+    /**
+     * Cancels futures, whose callbacks may block. Never closed, because attempts are still stopped after the executor
+     * has closed.
+     */
     private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
 
     MethodCaller(
@@ -89,7 +92,9 @@ final class MethodCaller {
                         true);
     }
 
-    /** The observer of a method, its result or exception, and why the attempt was stopped before the method finished. */
+    /**
+     * The observer of a method, its result or exception, and why the attempt was stopped before the method finished.
+     */
     private record MethodResult(
             TaskObserver.RunObserver observed,
             @Nullable Object result,
@@ -183,7 +188,10 @@ final class MethodCaller {
         return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
     }
 
-    /** A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work unfinished. */
+    /**
+     * A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work
+     * unfinished.
+     */
     private Outcome outcome(
             RunningAttempt entry,
             RunningAttempt.@Nullable StopCause stop,

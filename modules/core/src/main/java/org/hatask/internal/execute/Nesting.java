@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the depth of calls: 0 for a call from outside any task, 1 for a call that such a task makes, and so on.
  *
- * <p>An attempt queues only behind attempts of its own depth, and those wait only for deeper attempts. So no cycle of waiting attempts can
- * form, on one node or across nodes.
+ * <p>An attempt queues only behind attempts of its own depth, and those wait only for deeper attempts. So no cycle of
+ * waiting attempts can form, on one node or across nodes.
  */
 public final class Nesting {
 

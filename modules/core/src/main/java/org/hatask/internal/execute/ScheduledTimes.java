@@ -12,8 +12,8 @@ import org.hatask.Timing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the planned time of runs that Spring's scheduler fires because the schedule is not stored. The time is appended to the id of
- * the run, as for stored schedules, and so reaches every attempt on every node.
+ * Provides the planned time of runs that Spring's scheduler fires because the schedule is not stored. The time is
+ * appended to the id of the run, as for stored schedules, and so reaches every attempt on every node.
  */
 public final class ScheduledTimes {
 

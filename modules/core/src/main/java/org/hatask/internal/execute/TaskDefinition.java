@@ -137,12 +137,18 @@ public record TaskDefinition(
         return Durations.format(timeout);
     }
 
-    /** Returns the first of its names that the node has, or the current name if there is none or the node does not list its tasks. */
+    /**
+     * Returns the first of its names that the node has, or the current name if there is none or the node does not list
+     * its tasks.
+     */
     public String nameOn(Node node) {
         return formerNames.isEmpty() ? name : mostCommonName(List.of(node));
     }
 
-    /** Returns the first of its names that most of these nodes have. During a rollout, that is the name that the old nodes use. */
+    /**
+     * Returns the first of its names that most of these nodes have. During a rollout, that is the name that the old
+     * nodes use.
+     */
     public String mostCommonName(List<Node> nodes) {
         String best = name;
         for (String former : formerNames) {

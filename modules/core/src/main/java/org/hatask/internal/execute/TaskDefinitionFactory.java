@@ -482,7 +482,9 @@ public final class TaskDefinitionFactory {
         return delivery;
     }
 
-    /** Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does. */
+    /**
+     * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does.
+     */
     private int partitionKey(String where, Method method, String group) {
         return partitions != null && partitions.getOrDefault(group, 1) > 1
                 ? BalanceSettings.keyParameter(where, method, MasterKey.class)

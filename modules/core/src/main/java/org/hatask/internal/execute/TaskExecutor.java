@@ -61,8 +61,8 @@ public final class TaskExecutor implements AutoCloseable {
     private final Set<RunningAttempt> running = ConcurrentHashMap.newKeySet();
 
     /**
-     * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested attempts are exempt: their
-     * parents might have used up the count. The limits of the link bound them.
+     * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested
+     * attempts are exempt: their parents might have used up the count. The limits of the link bound them.
      */
     private final FairShares admitted;
 
@@ -410,8 +410,8 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Returns the running durable attempts if each of them is among the candidates and only waits, by blocking on a future or by having
-     * returned one. Otherwise returns an empty set.
+     * Returns the running durable attempts if each of them is among the candidates and only waits, by blocking on a
+     * future or by having returned one. Otherwise returns an empty set.
      */
     public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
         List<RunningAttempt> durable =

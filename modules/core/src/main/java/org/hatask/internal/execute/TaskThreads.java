@@ -13,8 +13,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Owns the threads that run attempts, and the pools that limit how many of them run. Each source of attempts and each {@linkplain Nesting
- * depth} has its own pool, so that none can starve another. Thread-safe.
+ * Owns the threads that run attempts, and the pools that limit how many of them run. Each source of attempts and each
+ * {@linkplain Nesting depth} has its own pool, so that none can starve another. Thread-safe.
  */
 final class TaskThreads {
 
@@ -56,8 +56,8 @@ final class TaskThreads {
     }
 
     /**
-     * Calls the public API of Java 21 by reflection, because the source level is 17. Spring's factory of virtual threads cannot be used: its
-     * threads inherit thread-locals.
+     * Calls the public API of Java 21 by reflection, because the source level is 17. Spring's factory of virtual
+     * threads cannot be used: its threads inherit thread-locals.
      */
     private static ThreadFactory virtualThreads() {
         try {

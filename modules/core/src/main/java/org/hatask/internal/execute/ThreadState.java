@@ -16,8 +16,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reads and clears the state that the well-known holders keep for the current thread. Holders of optional libraries are looked up by name.
- * Thread-safe.
+ * Reads and clears the state that the well-known holders keep for the current thread. Holders of optional libraries are
+ * looked up by name. Thread-safe.
  */
 final class ThreadState {
 

@@ -69,7 +69,10 @@ public final class ValueCopier {
             this.immutable = serialized == null;
         }
 
-        /** Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode} may fail. */
+        /**
+         * Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode}
+         * may fail.
+         */
         @Override
         public int hash() {
             if (!immutable) {
@@ -119,7 +122,10 @@ public final class ValueCopier {
         }
     }
 
-    /** Replaces the executor's frames in the stack trace with those of the current thread, as for an exception from another node. */
+    /**
+     * Replaces the executor's frames in the stack trace with those of the current thread, as for an exception from
+     * another node.
+     */
     private static void appendCallerFrames(Throwable error) {
         List<StackTraceElement> thrown = Arrays.asList(error.getStackTrace());
         List<StackTraceElement> taskFrames = thrown.stream()

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
-/** What the judgement of nodes is told of attempts, whichever way they end. The only candidate is another node. */
+/** Tests how each kind of outcome is reported to failure detection. The only candidate is a remote node. */
 @Timeout(30)
 class DispatcherTest {
 
@@ -61,7 +61,7 @@ class DispatcherTest {
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
     private volatile CompletableFuture<Outcome> asked = new CompletableFuture<>();
     private volatile Runnable whenAsked = () -> {};
-    private final FakeFitness fitness = new FakeFitness();
+    private final FakeHealthGate fitness = new FakeHealthGate();
     private final Node self = node("n1");
     private final ClusterState cluster = new ClusterState(self, Runnable::run);
     private final AtomicInteger callbacks = new AtomicInteger();
@@ -138,12 +138,12 @@ class DispatcherTest {
     }
 
     @Test
-    void anAnswerIsTold() throws Throwable {
+    void aResponseIsReportedToFailureDetection() throws Throwable {
         answer.complete(new Outcome.Succeeded("x"));
 
         assertThat(call()).isEqualTo("x");
         assertThat(callLater()).isCompletedWithValue("x");
-        assertThat(fitness.told).containsExactly("begin n2", "ended n2 Succeeded", "begin n2", "ended n2 Succeeded");
+        assertThat(fitness.events).containsExactly("begin n2", "ended n2 Succeeded", "begin n2", "ended n2 Succeeded");
     }
 
     @Test
@@ -154,7 +154,7 @@ class DispatcherTest {
         assertThatExceptionOfType(CompletionException.class)
                 .isThrownBy(() -> callLater().join())
                 .withCauseInstanceOf(TaskArgumentException.class);
-        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2", "begin n2", "abandoned n2");
+        assertThat(fitness.events).containsExactly("begin n2", "abandoned n2", "begin n2", "abandoned n2");
     }
 
     @Test
@@ -168,20 +168,20 @@ class DispatcherTest {
             }
         });
         caller.start();
-        await().until(() -> fitness.told.contains("begin n2"));
+        await().until(() -> fitness.events.contains("begin n2"));
 
         caller.interrupt();
 
         assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
         caller.join();
-        assertThat(fitness.told).containsExactly("begin n2", "ended n2 Cancelled");
+        assertThat(fitness.events).containsExactly("begin n2", "ended n2 Cancelled");
     }
 
     @Test
     void aCancelledFutureTellsNothingOfTheNode() {
         callLater().cancel(true);
 
-        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+        assertThat(fitness.events).containsExactly("begin n2", "abandoned n2");
     }
 
     @Test
@@ -197,7 +197,7 @@ class DispatcherTest {
         assertThat(call).isCompletedWithValue("here");
     }
 
-    // ---- while the node is asked after its connection broke
+    // ---- while the outcome is queried after a broken connection
 
     private static final Outcome BROKE = new Outcome.Unknown("the connection broke", false, 77);
 
@@ -208,7 +208,7 @@ class DispatcherTest {
         callLater().cancel(true);
 
         assertThat(asked).isCancelled();
-        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+        assertThat(fitness.events).containsExactly("begin n2", "abandoned n2");
     }
 
     @Test
@@ -218,8 +218,8 @@ class DispatcherTest {
 
         callLater().cancel(true);
 
-        await().until(() -> fitness.told.size() == 2);
-        assertThat(fitness.told).containsExactly("begin n2", "abandoned n2");
+        await().until(() -> fitness.events.size() == 2);
+        assertThat(fitness.events).containsExactly("begin n2", "abandoned n2");
     }
 
     @Test
@@ -234,13 +234,14 @@ class DispatcherTest {
                 thrown.complete(e);
             }
         });
-        // The answer is there at once, so the interrupt meets the pause. This thread might come after the last one.
+        // The response is immediate, so the interrupt arrives during a pause. An interrupt from this thread could
+        // arrive after the last pause.
         whenAsked = caller::interrupt;
 
         caller.start();
 
         assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
         caller.join();
-        assertThat(fitness.told).startsWith("begin n2").endsWith("abandoned n2");
+        assertThat(fitness.events).startsWith("begin n2").endsWith("abandoned n2");
     }
 }

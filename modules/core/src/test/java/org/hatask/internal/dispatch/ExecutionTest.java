@@ -29,14 +29,14 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Recorder;
+import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The rules of re-execution, one by one, on a clock that only the test moves. */
+/** Tests each retry rule of {@link Execution} with a manual clock. */
 class ExecutionTest {
 
     private static final Duration ELECTION_WAIT = Duration.ofSeconds(30);
@@ -86,12 +86,12 @@ class ExecutionTest {
     private final Node n1 = node("n1");
     private final Node n2 = node("n2");
     private final Node n3 = node("n3");
-    private final FakeFitness fitness = new FakeFitness();
+    private final FakeHealthGate fitness = new FakeHealthGate();
     private ClusterView view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1, n2, n3);
     private long nanos = 1_000_000;
     private final DecisionLog decisions = new DecisionLog();
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
-    private final Recorder recorder = new Recorder();
+    private final RecordingObserver recorder = new RecordingObserver();
     private boolean stopped;
     private int depth;
     private boolean strategyWantsNone;
@@ -155,7 +155,7 @@ class ExecutionTest {
         nanos += ((Step.Wait) step).atMost().toNanos();
     }
 
-    /** Lets every attempt end like this until the execution gives up; the nodes that were tried. */
+    /** Ends every attempt with this outcome until the execution finishes. Returns the nodes that were tried. */
     private List<String> allEndWith(Execution execution, Outcome outcome) {
         List<String> nodes = new ArrayList<>();
         for (Step step = execution.next(); !(step instanceof Step.Throw); step = execution.next()) {
@@ -335,16 +335,16 @@ class ExecutionTest {
 
     @Test
     void nodesThatAreNotFitComeLast() {
-        fitness.unfit.add("n1");
+        fitness.unhealthy.add("n1");
         assertThat(tried(execution("any").next()).node()).isEqualTo(n2);
 
-        fitness.unfit.addAll(List.of("n2", "n3"));
+        fitness.unhealthy.addAll(List.of("n2", "n3"));
         assertThat(tried(execution("any").next()).node()).isEqualTo(n1);
     }
 
     @Test
     void aRetryGoesToAFitNodeThatWasTriedRatherThanToOneThatIsNotFit() {
-        fitness.unfit.addAll(List.of("n2", "n3"));
+        fitness.unhealthy.addAll(List.of("n2", "n3"));
         Execution execution = execution("retried");
         execution.onOutcome(tried(execution.next()).node(), DIED);
 
@@ -361,15 +361,15 @@ class ExecutionTest {
     }
 
     @Test
-    void aNodeThatPeopleHaveBarredIsNotTriedEvenAsTheLast() {
-        fitness.barred.addAll(List.of("n1", "n2", "n3"));
+    void aNodeWithAForcedOpenBreakerIsNotTriedEvenAsTheLast() {
+        fitness.forcedOpen.addAll(List.of("n1", "n2", "n3"));
         Execution barred = execution("any", false, Duration.ofSeconds(1));
         while (barred.next() instanceof Step.Wait wait) {
             nanos += wait.atMost().toNanos();
         }
 
         assertThat(thrown(barred.next())).hasMessageContaining("forced open manually");
-        assertThat(fitness.told).isEmpty();
+        assertThat(fitness.events).isEmpty();
     }
 
     @Test
@@ -387,14 +387,14 @@ class ExecutionTest {
     }
 
     @Test
-    void theOutcomeOfEveryAttemptIsToldOnce() {
+    void theOutcomeOfEveryAttemptIsReportedOnce() {
         Execution execution = execution("retried");
 
         execution.onOutcome(tried(execution.next()).node(), BUSY);
         execution.onOutcome(tried(execution.next()).node(), DIED);
         execution.onOutcome(tried(execution.next()).node(), new Outcome.Succeeded("x"));
 
-        assertThat(fitness.told)
+        assertThat(fitness.events)
                 .containsExactly(
                         "begin n1",
                         "ended n1 Refused",
@@ -431,7 +431,7 @@ class ExecutionTest {
     }
 
     @Test
-    void withoutAMasterTheCallFailsAfterTheWaitAndSaysWhoIsThere() {
+    void withoutAMasterTheCallFailsAfterTheWaitAndListsTheMembers() {
         view = view(null, n1, n2);
         Execution execution = execution("master");
 
@@ -501,7 +501,7 @@ class ExecutionTest {
         view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1);
         Execution execution = execution("worker");
 
-        // Its own time is shorter than the wait for an election.
+        // The task's timeout is shorter than the wait for an election.
         assertThat(((Step.Wait) execution.next()).atMost()).isEqualTo(Duration.ofSeconds(10));
         pass(execution.next());
 
@@ -542,7 +542,7 @@ class ExecutionTest {
         return (Step.QueryOutcome) step;
     }
 
-    /** An execution whose first attempt was with n1 when the connection broke. */
+    /** Returns an execution whose first attempt was on n1 when the connection broke. */
     private Execution broken(String method) {
         Execution execution = execution(method);
         execution.onOutcome(tried(execution.next()).node(), BROKE);
@@ -592,7 +592,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatTheNodeDoesNotKnowStaysUnknownAndBothReasonsAreTold() {
+    void aFailedQueryLeavesTheOutcomeUnknownWithBothReasons() {
         Execution execution = broken("any");
 
         execution.onOutcome(asked(execution.next()).node(), new Outcome.Unknown("it does not remember", false));
@@ -637,7 +637,7 @@ class ExecutionTest {
         execution.onOutcome(n2, BROKE);
         execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
 
-        // There is no fourth attempt, so of the third everything is tried to find out.
+        // No fourth attempt is allowed, so the execution keeps querying the outcome of the third.
         execution.onOutcome(tried(execution.next()).node(), BROKE);
         execution.onOutcome(asked(execution.next()).node(), NOT_SENT);
         pass(execution.next());
@@ -769,7 +769,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatRecordsSayAndWhatNodesSaidAreToldTogether() {
+    void incompatibilitiesAndRefusalsAreReportedTogether() {
         view = view(null, n1, n2.withTasks(Map.of()));
         Execution execution = execution("any");
 
@@ -823,7 +823,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whenAllAreBusyTheFirstThatWantsToBeAskedAgainIsWaitedForAndNobodyEarlier() {
+    void whenAllNodesAreBusyTheCallWaitsForTheShortestRetryDelay() {
         Execution execution = execution("any");
         execution.onOutcome(tried(execution.next()).node(), busy(Duration.ofSeconds(3)));
         execution.onOutcome(tried(execution.next()).node(), busy(Duration.ofSeconds(1)));
@@ -831,7 +831,7 @@ class ExecutionTest {
 
         Step.Wait first = (Step.Wait) execution.next();
         assertThat(first.atMost()).isEqualTo(Duration.ofSeconds(1));
-        // The cluster changed meanwhile: that wakes nobody who is busy.
+        // A cluster change does not shorten the wait for a busy node.
         nanos += Duration.ofMillis(400).toNanos();
         Step.Wait second = (Step.Wait) execution.next();
         assertThat(second.atMost()).isEqualTo(Duration.ofMillis(600));
@@ -891,7 +891,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatEndsForWantOfBudgetSaysSo() {
+    void anExhaustedBudgetIsNamedInTheException() {
         budget = new RetryBudget(0, 0, () -> nanos);
         IOException error = new IOException("down");
         Execution execution = execution("choosy");
@@ -1000,7 +1000,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsToldOfEveryTryAndOnceOfTheEnd() {
+    void anObserverIsNotifiedOfEveryTryAndOnceOfTheEnd() {
         Execution execution = execution("retried");
         execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
         execution.onOutcome(tried(execution.next()).node(), DIED);
@@ -1008,7 +1008,7 @@ class ExecutionTest {
         execution.next();
         execution.abandon();
 
-        assertThat(recorder.told)
+        assertThat(recorder.events)
                 .containsExactly(
                         "called t1",
                         "try n1#1 here",
@@ -1021,7 +1021,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsToldHowLongTriesAndTheCallTook() {
+    void anObserverIsNotifiedHowLongTriesAndTheCallTook() {
         Execution execution = execution("retried");
         nanos += 1;
         Node first = tried(execution.next()).node();
@@ -1037,7 +1037,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsToldHowLongACallTookThatNobodyWaitedFor() {
+    void anObserverIsNotifiedHowLongACallTookThatNobodyWaitedFor() {
         Execution execution = execution("any");
         nanos += 1;
         tried(execution.next());
@@ -1049,7 +1049,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsToldHowACallEnded() {
+    void anObserverIsNotifiedHowACallEnded() {
         assertThat(endingOf("any", new Outcome.Failed(new IOException(), List.of("x"))))
                 .isEqualTo("ended FAILED IOException");
         assertThat(endingOf("any", DIED)).isEqualTo("ended UNKNOWN TaskOutcomeUnknownException");
@@ -1059,31 +1059,31 @@ class ExecutionTest {
     }
 
     private String endingOf(String method, Outcome outcome) {
-        recorder.told.clear();
+        recorder.events.clear();
         allEndWith(execution(method), outcome);
-        assertThat(recorder.told).filteredOn(told -> told.startsWith("ended")).hasSize(1);
-        return recorder.told.get(recorder.told.size() - 1);
+        assertThat(recorder.events).filteredOn(told -> told.startsWith("ended")).hasSize(1);
+        return recorder.events.get(recorder.events.size() - 1);
     }
 
     @Test
-    void aCallWhoseSecondAttemptNobodyTakesHasEndedLikeItsFirst() {
+    void aCallWhoseRetryIsNotAcceptedEndsLikeItsFirstAttempt() {
         Execution execution = execution("retried");
         execution.onOutcome(tried(execution.next()).node(), Outcome.Failed.of(new IOException()));
 
         allEndWith(execution, NOT_SENT);
 
-        assertThat(recorder.told).endsWith("ended FAILED IOException");
+        assertThat(recorder.events).endsWith("ended FAILED IOException");
     }
 
     @Test
-    void anObserverIsToldOfACallThatNobodyWaitsFor() {
+    void anObserverIsNotifiedOfACallThatNobodyWaitsFor() {
         Execution execution = execution("any");
         tried(execution.next());
 
         execution.abandon();
         execution.abandon();
 
-        assertThat(recorder.told).containsExactly("called t1", "try n1#1 here", "CANCELLED n1#1", "ended CANCELLED");
+        assertThat(recorder.events).containsExactly("called t1", "try n1#1 here", "CANCELLED n1#1", "ended CANCELLED");
     }
 
     @Test
@@ -1094,7 +1094,7 @@ class ExecutionTest {
         assertThat(execution.next()).isInstanceOf(Step.QueryOutcome.class);
         execution.onOutcome(node, new Outcome.Succeeded("x"));
 
-        assertThat(recorder.told).containsExactly("called t1", "try n1#1 here", "SUCCEEDED n1#1", "ended SUCCEEDED");
+        assertThat(recorder.events).containsExactly("called t1", "try n1#1 here", "SUCCEEDED n1#1", "ended SUCCEEDED");
     }
 
     @Test

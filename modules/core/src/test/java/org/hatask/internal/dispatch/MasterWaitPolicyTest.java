@@ -78,7 +78,7 @@ class MasterWaitPolicyTest {
     }
 
     @Test
-    void whoCouldNotTakeItUpIsNamedWithTheReasonUntilItsProcessIsAnotherOne() {
+    void aFailedPromotionIsReportedUntilTheNodeRestarts() {
         OperatorCommands.Appointment failed = appointed("n1").withFailure(N1, "disk is full");
 
         assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, failed)))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The account on a clock that only the test moves. */
+/** Tests the retry budget with a manual clock. */
 class RetryBudgetTest {
 
     private long nanos = 1;
@@ -46,7 +46,7 @@ class RetryBudgetTest {
         budget.recordCall();
         assertThat(budget.tryAcquire()).isFalse();
 
-        // The half has faded a little meanwhile.
+        // The remaining half credit has decayed slightly.
         pass(Duration.ofMillis(550));
 
         assertThat(budget.tryAcquire()).isTrue();
@@ -79,7 +79,7 @@ class RetryBudgetTest {
     }
 
     @Test
-    void whoCanWaitQueuesForWhatEachSecondBrings() {
+    void aRetryThatCanWaitReservesFutureCredit() {
         RetryBudget budget = budget(0.2, 2);
         assertThat(budget.reserve(Duration.ofSeconds(5))).isZero();
         assertThat(budget.reserve(Duration.ofSeconds(5))).isZero();

@@ -24,7 +24,9 @@ import org.hatask.internal.link.NodeReport.RunningTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Who gets how much, over 10,000 choices with a fixed seed. Prints a line beginning with FIGURE for each strategy. */
+/**
+ * Tests the distribution of 10,000 choices with a fixed seed. Prints a line that starts with FIGURE for each strategy.
+ */
 class StrategiesTest {
 
     private static final int CHOICES = 10_000;
@@ -135,7 +137,8 @@ class StrategiesTest {
         List<Node> candidates = nodes(4);
         Map<String, Integer> share = new TreeMap<>();
         Map<String, Deque<CompletableFuture<Outcome>>> running = new HashMap<>();
-        // Every tick three calls begin, n1..n3 finish up to two each, and n4 one only every third tick.
+        // In every tick three calls start, and n1 to n3 finish up to two each. n4 finishes one call in every third
+        // tick.
         for (int tick = 0; tick < CHOICES / 3; tick++) {
             for (int i = 0; i < 3; i++) {
                 Node chosen = choose(Balance.LEAST_ACTIVE, candidates);
@@ -176,7 +179,7 @@ class StrategiesTest {
         loads.onReport("n2", "n2-a", report(3, self.incarnation() + "-1", "n9-a-1", "n9-a-2"));
         assertThat(loads.load(n2)).isEqualTo(3);
 
-        // Only half of the tasks are named: what is named stands for all.
+        // The report lists only half of the tasks, which serve as a sample.
         loads.onReport("n2", "n2-a", report(400, self.incarnation() + "-1", "n9-a-1"));
         assertThat(loads.load(n2)).isEqualTo(201);
 

@@ -16,7 +16,7 @@ import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.junit.jupiter.api.Tag;
 
-/** Arguments, results and errors from the wire are values of the declared types or refused as such. */
+/** Checks that arbitrary input is either deserialized to the declared types or rejected with the expected exception. */
 @Tag("fuzz")
 class ArgumentFuzz {
 
@@ -82,7 +82,7 @@ class ArgumentFuzz {
                 throw new AssertionError("another type than declared");
             }
         } catch (TaskResultException e) {
-            // What a node says of a lost result may have any form.
+            // The message for a lost result may have any content.
         }
         try {
             CODEC.readError(BOOK, input, "n2");

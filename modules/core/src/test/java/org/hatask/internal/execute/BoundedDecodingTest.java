@@ -30,7 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
-/** Small input that would take hours or gigabytes is refused, and honest graphs of the same shape are not. */
+/**
+ * Small input that would cost hours or gigabytes is rejected, while legitimate graphs of the same shape are accepted.
+ */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BoundedDecodingTest {
 

@@ -22,7 +22,7 @@ class CronTimesTest {
                 .toList();
     }
 
-    /** At 02:00 of 2026-03-29 clocks go to 03:00; at 03:00 of 2026-10-25 back to 02:00. */
+    /** On 2026-03-29 the clocks go from 02:00 to 03:00. On 2026-10-25 they go from 03:00 back to 02:00. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             0 30 2 * * *   | 2026-03-28T12:00+01:00 | 2026-03-29T03:30+02:00 | 2026-03-30T02:30+02:00

@@ -47,10 +47,10 @@ class FairPoolTest {
     }
 
     @Test
-    void whoHasLeastBeginsNextAndTheOthersWhenThereIsRoomForThem() {
+    void theTaskWithFewestThreadsStartsNextAndOthersWhenSlotsAreFree() {
         CountDownLatch leaveFirst = new CountDownLatch(1);
         pool.execute("a", () -> hold(leaveFirst));
-        // With these all four places are taken.
+        // These jobs occupy all four slots.
         for (String task : List.of("a", "b", "c")) {
             pool.execute(task, this::hold);
             await().atMost(LONG).until(() -> pool.waiting() == 0);
@@ -85,13 +85,13 @@ class FairPoolTest {
     }
 
     @Test
-    void whoLeavesHasAPlaceForOneMoreOfItsTask() {
+    void releasingASlotEarlyAdmitsAnotherJobOfTheTask() {
         pool.execute("a", this::hold);
         Runnable leaving = new Runnable() {
             @Override
             public void run() {
                 done.add("before " + pool.executeNow("a", () -> done.add("ran too early")));
-                pool.releaseSlotEarly(() -> {}); // Not its own.
+                pool.releaseSlotEarly(() -> {}); // Not the current job, so no slot is released.
                 done.add("others " + pool.executeNow("a", () -> done.add("ran too early")));
                 pool.releaseSlotEarly(this);
                 pool.releaseSlotEarly(this);
@@ -141,7 +141,7 @@ class FairPoolTest {
         assertThat(done).containsOnly("false");
     }
 
-    /** Here a wake-up too few or a thread that ends too early leaves something waiting for ever. */
+    /** In this test, a missed wake-up or a thread that ends too early leaves a job waiting forever. */
     @Test
     void whateverComesWhenThreadsAreAboutToRestIsExecuted() throws InterruptedException {
         for (int i = 0; i < 5000; i++) {

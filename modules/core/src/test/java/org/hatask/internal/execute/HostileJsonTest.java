@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** JSON that is made to use up a node, or to have it build what it should not. */
+/** Tests JSON that is crafted to exhaust a node or to instantiate forbidden classes. */
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
 class HostileJsonTest {
 
@@ -127,7 +127,7 @@ class HostileJsonTest {
 
     @Test
     void keysThatCollideAsHashesAreReadInTime() {
-        // "Aa" and "BB" have the same hash, and so has every text that is put together of them.
+        // "Aa" and "BB" have the same hash, and so do their concatenations of equal length.
         List<String> names = new ArrayList<>(List.of(""));
         for (int i = 0; i < 14; i++) {
             names = names.stream()

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** When to come back, on a clock that only the test moves. */
+/** Tests the estimated retry delay with a manual clock. */
 class RetryAfterEstimatorTest {
 
     private static final long MILLI = 1_000_000;
@@ -20,7 +20,7 @@ class RetryAfterEstimatorTest {
     void halfTheQueueAtThePresentPace() {
         estimate.sample(1000 * MILLI, 500, false);
 
-        // 50 done in a second: 20 ms each.
+        // 50 attempts finished in one second, so each took 20 ms.
         assertThat(millis(2000, 550, 100)).isEqualTo(51 * 20);
         assertThat(millis(2000, 550, 0)).isEqualTo(20);
     }
@@ -33,7 +33,7 @@ class RetryAfterEstimatorTest {
     }
 
     @Test
-    void aNodeThatHasFinishedNothingYetSaysAsLongAsItHasWorked() {
+    void withoutAFinishedAttemptTheEstimateIsTheElapsedTime() {
         estimate.sample(1000 * MILLI, 0, false);
 
         assertThat(millis(1300, 0, 100)).isEqualTo(300);

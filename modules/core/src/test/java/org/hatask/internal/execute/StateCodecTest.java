@@ -65,7 +65,7 @@ class StateCodecTest {
     }
 
     @Test
-    void anArgumentThatCannotTravelIsRefusedWithTheNameOfTheField() {
+    void aNonSerializableArgumentIsRejectedWithTheNameOfTheField() {
         Object[] arguments = {new Note(List.of(new ByteArrayInputStream(new byte[0])))};
 
         assertThatExceptionOfType(TaskArgumentException.class)
@@ -84,7 +84,7 @@ class StateCodecTest {
     }
 
     @Test
-    void aResultThatCannotTravelIsLostWithItsReason() {
+    void aNonSerializableResultIsLostWithAReason() {
         byte[] lost = codec.writeResult(note, new Note(new ByteArrayInputStream(new byte[0])));
         byte[] tooLarge = codec.writeResult(note, new Note("x".repeat(1024 * 1024)));
 
@@ -129,7 +129,7 @@ class StateCodecTest {
     }
 
     @Test
-    void onlyWhatNobodyCanChangeAndWhatCouldTravelMayBeShared() {
+    void onlyImmutableSerializableValuesAreShared() {
         assertThat(codec.isImmutable(null)).isTrue();
         assertThat(codec.isImmutable("text")).isTrue();
         assertThat(codec.isImmutable(Instant.MAX)).isTrue();

@@ -207,7 +207,7 @@ class TaskDefinitionFactoryTest {
         assertThat(tasks.get("desk.two").role()).isEqualTo(Role.WORKER);
     }
 
-    /** As Spring Data's: only what the application declares itself is a task, and what it annotates. */
+    /** Resembles a Spring Data repository. Only methods that the application declares or annotates are tasks. */
     @HaTask
     interface Desks extends Converter<Object, Object> {
         int countByCity(String city);
@@ -255,7 +255,7 @@ class TaskDefinitionFactoryTest {
         assertThat(tasks.get("desk.price").parameterTypes()).containsExactly(Money.class);
     }
 
-    /** What only the value tells is checked when it comes. */
+    /** Types that can only be validated by their values, at the time of a call. */
     static class AnyTypes {
         @HaTask
         public <T> T all(Object any, Collection<?> wildcard, Map<String, List<Object>> nested, T open) {
@@ -342,7 +342,7 @@ class TaskDefinitionFactoryTest {
 
     @ParameterizedTest
     @MethodSource("typesThatStayBehind")
-    void typesThatCannotTravelAreRefusedWithMethodPathAndCure(Class<?> type, String problem) {
+    void nonSerializableTypesAreRejectedWithMethodPathAndRemedy(Class<?> type, String problem) {
         assertThatExceptionOfType(InvalidTaskException.class)
                 .isThrownBy(() -> FACTORY.definitions("desk", type))
                 .satisfies(error -> {
@@ -401,7 +401,7 @@ class TaskDefinitionFactoryTest {
 
     @ParameterizedTest
     @MethodSource
-    void whatCannotBeInterceptedOrMakesNoSenseIsRefusedWithBeanAndCure(Class<?> type, String problem, String cure) {
+    void anInvalidTaskIsRejectedWithBeanAndRemedy(Class<?> type, String problem, String cure) {
         assertThatExceptionOfType(InvalidTaskException.class)
                 .isThrownBy(() -> FACTORY.definitions("desk", type))
                 .satisfies(error -> {
@@ -413,7 +413,7 @@ class TaskDefinitionFactoryTest {
                 });
     }
 
-    static Stream<Arguments> whatCannotBeInterceptedOrMakesNoSenseIsRefusedWithBeanAndCure() {
+    static Stream<Arguments> anInvalidTaskIsRejectedWithBeanAndRemedy() {
         return Stream.of(
                 Arguments.of(FinalMethod.class, "is final", "public, and neither static nor final"),
                 Arguments.of(PrivateMethod.class, "is private", "Make the method public"),
@@ -463,7 +463,7 @@ class TaskDefinitionFactoryTest {
     }
 
     @Test
-    void whatAMonoHoldsTravels() {
+    void theValueOfAMonoIsTheResult() {
         TaskDefinition values = tasksOf(Reactive.class).get("desk.values");
 
         assertThat(values.isReactive()).isTrue();
@@ -577,7 +577,7 @@ class TaskDefinitionFactoryTest {
     }
 
     @Test
-    void aConsistentHashWithoutAUsableKeyEndsTheStartWithTheCure() {
+    void aConsistentHashWithoutAUsableKeyFailsStartup() {
         assertRefused(WithoutKey.class, "has no key parameter", "@BalanceKey");
         assertRefused(RecordKey.class, "Money", "as a separate parameter");
         assertRefused(TwoKeys.class, "two parameters", "Annotate only one");
@@ -599,7 +599,7 @@ class TaskDefinitionFactoryTest {
     }
 
     @Test
-    void aBalanceOfADurableTaskEndsTheStartWithTheCure() {
+    void aBalanceOnADurableTaskFailsStartup() {
         assertRefused(BalancedDurable.class, "balance = WEIGHTED", "ha.tasks.\"[desk.task]\".balance");
         assertRefused(KeyedDurable.class, "@BalanceKey", "Remove @BalanceKey");
     }

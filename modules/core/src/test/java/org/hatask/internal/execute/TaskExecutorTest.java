@@ -104,7 +104,7 @@ class TaskExecutorTest {
     private final AtomicInteger watchdogErrors = new AtomicInteger();
     private Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
-    private final Recorder recorder = new Recorder();
+    private final RecordingObserver recorder = new RecordingObserver();
     private final TaskExecutor executor;
 
     TaskExecutorTest() {
@@ -367,7 +367,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void aBusyNodeSaysWhenToComeBack() throws InterruptedException {
+    void aBusyRefusalContainsARetryDelay() throws InterruptedException {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
         executor.submit(attempt("hold"), () -> new Object[] {"b"});
@@ -474,7 +474,10 @@ class TaskExecutorTest {
                         .isEqualTo(Refusal.TOO_LATE));
     }
 
-    /** The lease may run out without a word, or the end of the mastership be told to a type that takes no notice. */
+    /**
+     * The lease may expire without a notification, or the notification may arrive while deserialization ignores
+     * interrupts.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aTaskOfTheMasterIsNotStartedWhenTheMastershipEndsWhileItsArgumentsAreRead(boolean told) throws Exception {
@@ -511,7 +514,7 @@ class TaskExecutorTest {
         CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
         pass(LONG.dividedBy(2));
 
-        // And whoever asked for it is told before there is a thread for it.
+        // The caller receives the refusal before a thread becomes free.
         assertRefused(waiting, Refusal.TOO_LATE);
         assertThat(executor.queued()).isZero();
         CompletableFuture<Outcome> next = executor.submit(attempt("hold"), () -> new Object[] {"c"});
@@ -582,7 +585,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void whatHangsOnACancelledFutureHoldsNobodyUp() {
+    void blockingCallbacksOfACancelledFutureDelayNoOtherThread() {
         CountDownLatch blocked = new CountDownLatch(1);
         CompletableFuture<Object> future = new CompletableFuture<>();
         future.whenComplete((value, error) -> {
@@ -594,7 +597,7 @@ class TaskExecutorTest {
         });
         CompletableFuture<Outcome> outcome = returning(future);
 
-        // Returns, as it must on the threads of the election and of the watchdog.
+        // Must not block, because the election and watchdog threads also stop attempts.
         executor.cancel("t1", 1, "test");
 
         assertThat(executor.inFlight()).isLessThanOrEqualTo(1);
@@ -602,7 +605,7 @@ class TaskExecutorTest {
         assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Cancelled());
     }
 
-    /** Which the application may have filled with what blocks. */
+    /** The application may have added blocking callbacks to the future. */
     @Test
     void futuresAreNotCancelledOnAThreadThatTheApplicationUses() {
         CompletableFuture<Object> future = new CompletableFuture<>();
@@ -617,7 +620,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void aFutureThatCannotBeCancelledHoldsUpNobodyElsesTimeout() {
+    void aFutureThatCannotBeCancelledDelaysNoOtherTimeout() {
         AtomicBoolean tried = new AtomicBoolean();
         CompletableFuture<Object> stubborn = new CompletableFuture<>() {
             @Override
@@ -755,7 +758,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void nobodyWaitsForATaskThatDoesNotHearThatItIsToStop() throws InterruptedException {
+    void aTaskThatIgnoresItsInterruptIsNotAwaited() throws InterruptedException {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
         CountDownLatch entered = new CountDownLatch(1);
@@ -832,7 +835,7 @@ class TaskExecutorTest {
         assertRefused(waiting, Refusal.DRAINING);
     }
 
-    /** At its end one may begin several that waited, and their node may close between two of them. */
+    /** A finishing attempt may start several queued attempts, and the executor may close between two of them. */
     @Test
     void whatIsAboutToBeginWhileTheNodeClosesIsAnsweredAndRunsAtMostOnce() throws InterruptedException {
         for (int round = 0; round < 200; round++) {
@@ -855,7 +858,7 @@ class TaskExecutorTest {
                 outcomes.add(closing.submit(
                         new Attempt(COUNTED.get(i % COUNTED.size()), "t" + i, 1, 0, deadline, "n7"), () -> number));
             }
-            // At another moment each time.
+            // Vary the timing in each round.
             await().pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofNanos(10_000))
                     .atMost(LONG)
@@ -927,7 +930,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void anObserverIsToldWhatBeginsAndHowItEnds() {
+    void anObserverIsNotifiedOfStartAndOutcome() {
         Attempt own =
                 new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, System.nanoTime() + LONG.toNanos(), "n1");
         local(own, () -> "x").join();
@@ -937,7 +940,7 @@ class TaskExecutorTest {
                 })
                 .join();
 
-        assertThat(recorder.told)
+        assertThat(recorder.events)
                 .containsExactly(
                         "begun LOCAL on ha-task-",
                         "ran SUCCEEDED",
@@ -948,7 +951,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void anObserverIsToldHowLongAMethodRan() {
+    void anObserverIsNotifiedHowLongAMethodRan() {
         AtomicLong nanos = new AtomicLong();
         try (TaskExecutor timed = new TaskExecutor(
                 new ExecutorSettings(1, 1, false),
@@ -967,20 +970,20 @@ class TaskExecutorTest {
     }
 
     @Test
-    void anObserverIsToldNothingOfWhatWasRefused() {
+    void anObserverIsNotNotifiedOfARefusedAttempt() {
         local(attempt("context", Duration.ofNanos(-1), 0), () -> "x").join();
 
-        assertThat(recorder.told).isEmpty();
+        assertThat(recorder.events).isEmpty();
     }
 
     @Test
     void forAnObserverAnAttemptEndsWithTheFutureThatItReturns() {
         executor.submit(attempt("later"), () -> new Object[0]);
         await().until(() -> !desk.futures.isEmpty());
-        assertThat(recorder.told).containsExactly("begun REMOTE on ha-task-");
+        assertThat(recorder.events).containsExactly("begun REMOTE on ha-task-");
 
         desk.futures.get(0).complete("x");
 
-        await().untilAsserted(() -> assertThat(recorder.told).endsWith("ran SUCCEEDED"));
+        await().untilAsserted(() -> assertThat(recorder.events).endsWith("ran SUCCEEDED"));
     }
 }

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.Balance;
 
-/** Definitions of tasks for tests, read from annotated methods as in an application. */
+/** Builds task definitions for tests from annotated methods, as an application does. */
 public final class Tasks {
 
-    /** The defaults of the properties. */
+    /** The default values of the properties. */
     public static final TaskDefaults DEFAULTS = new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1));
 
-    /** As applications have it. */
+    /** A codec with the default message size. */
     public static final ArgumentCodec CODEC = new StateCodec(16 * 1024 * 1024, List.of(), value -> false);
 
     private Tasks() {}
 
-    /** The task of the only method of this name in the class. */
+    /** Returns the task of the only method with this name in the class. */
     public static TaskDefinition of(Class<?> beanClass, String methodName) {
         Map<Method, TaskDefinition> tasks = new TaskDefinitionFactory(
                         text -> text, DEFAULTS, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of())
@@ -29,7 +29,7 @@ public final class Tasks {
                 .getValue();
     }
 
-    /** An attempt of the task with this much time. */
+    /** Returns a first attempt of the task whose deadline is {@code time} from now. */
     public static Attempt attempt(TaskDefinition task, Duration time) {
         return new Attempt(task, "t1", 1, 0, System.nanoTime() + time.toNanos(), "n1");
     }

@@ -43,7 +43,7 @@ class ValueCopierTest {
     }
 
     @Test
-    void whatNobodyCanChangePassesAsItIs() {
+    void immutableValuesAreNotCopied() {
         Object[] given = {null, new String("apple")};
 
         assertThat(byValue.snapshot(put, given).get()).isSameAs(given);
@@ -51,7 +51,7 @@ class ValueCopierTest {
     }
 
     @Test
-    void anArgumentThatAMethodChangesIsToldOnce(CapturedOutput output) throws Exception {
+    void aModifiedArgumentIsLoggedOnce(CapturedOutput output) throws Exception {
         Desk desk = new Desk();
         for (int i = 0; i < 2; i++) {
             Object[] arguments =
@@ -66,7 +66,7 @@ class ValueCopierTest {
     }
 
     @Test
-    void anArgumentThatStaysAsItWasIsNotTold(CapturedOutput output) throws Exception {
+    void anUnmodifiedArgumentIsNotLogged(CapturedOutput output) throws Exception {
         Object[] arguments =
                 byValue.snapshot(put, new Object[] {new Basket(), "apple"}).get();
 

@@ -21,7 +21,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.dispatch.FakeFitness;
+import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.dispatch.NodeLoads;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.Outcome;
@@ -68,7 +68,7 @@ class OutcomeQueryTest {
                 a.tasks.executor,
                 a.transport,
                 (task, key, candidates) -> Optional.of(candidates.get(0)),
-                new FakeFitness(),
+                new FakeHealthGate(),
                 false,
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),

@@ -63,7 +63,7 @@ class PropagatedContextTest {
     }
 
     @Test
-    void withoutAnyValueNothingTravels() {
+    void withoutAnyValueTheContextIsEmpty() {
         assertThat(context.capture("task")).isEmpty();
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With handlers of an application, which are told of everything and may fail anywhere. */
+/** Tests observations with application handlers that may fail in any callback. */
 class TaskObservationsTest {
 
     static class Desk {
@@ -153,7 +153,7 @@ class TaskObservationsTest {
     }
 
     @Test
-    void whereNobodyListensNothingIsMade() {
+    void withoutHandlersNoObservationIsCreated() {
         TaskObservations unheard = new TaskObservations(ObservationRegistry::create, () -> "n1");
 
         assertThat(unheard.callStarted(TASK, "t1")).isSameAs(TaskObserver.CallObserver.NONE);

@@ -17,7 +17,7 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.TestNodes;
-import org.hatask.internal.execute.Recorder;
+import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.metrics.ClusterMeters;
 import org.hatask.internal.metrics.TaskTimers;
@@ -118,8 +118,8 @@ public class HaMetricsAutoConfigurationTest {
     @Configuration(proxyBeanMethods = false)
     static class WithObserver {
         @Bean
-        Recorder recorder() {
-            return new Recorder();
+        RecordingObserver recorder() {
+            return new RecordingObserver();
         }
     }
 
@@ -232,7 +232,7 @@ public class HaMetricsAutoConfigurationTest {
         runner.withUserConfiguration(WithRegistry.class, WithObserver.class).run(context -> {
             failingCall(context.getBean(Desk.class));
             assertThat(context).doesNotHaveBean(TaskTimers.class);
-            assertThat(context.getBean(Recorder.class).told)
+            assertThat(context.getBean(RecordingObserver.class).events)
                     .last()
                     .isEqualTo("ended NOT_EXECUTED NoNodeAvailableException");
         });

@@ -11,7 +11,7 @@ import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.Boot;
-import org.hatask.internal.execute.Recorder;
+import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.metrics.TaskTimers;
@@ -136,12 +136,12 @@ class HaTracingAutoConfigurationTest {
     @Test
     void anObserverOfTheApplicationStandsBesideTheTraces() {
         runner.withBean(Handler.class, Handler::new)
-                .withBean(Recorder.class, Recorder::new)
+                .withBean(RecordingObserver.class, RecordingObserver::new)
                 .run(context -> {
                     call(context);
 
                     assertThat(context).doesNotHaveBean(TaskTimers.class);
-                    assertThat(context.getBean(Recorder.class).told)
+                    assertThat(context.getBean(RecordingObserver.class).events)
                             .last()
                             .isEqualTo("ended NOT_EXECUTED NoNodeAvailableException");
                     assertThat(context.getBean(Handler.class).ended).hasSize(1);

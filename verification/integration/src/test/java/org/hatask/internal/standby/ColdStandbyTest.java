@@ -60,7 +60,7 @@ import org.springframework.stereotype.Component;
 @Timeout(60)
 class ColdStandbyTest {
 
-    /** What happened, in order. */
+    /** The recorded events, in order. */
     private static final List<String> LOG = new CopyOnWriteArrayList<>();
 
     private static AnnotationConfigApplicationContext context;
@@ -106,7 +106,7 @@ class ColdStandbyTest {
         return context.getBean(ColdStandby.class);
     }
 
-    // Registered against the order of their dependencies: the desk needs the feed, and the feed the book.
+    // Registered in reverse dependency order: the desk depends on the feed, and the feed on the book.
 
     @PrimaryOnly
     @Component("desk")
@@ -239,7 +239,7 @@ class ColdStandbyTest {
         }
     }
 
-    /** Lives on every node. */
+    /** Exists on every node. */
     @Component("shop")
     static class Shop {
 
@@ -568,7 +568,7 @@ class ColdStandbyTest {
         }
     }
 
-    /** Advice of the application before the bean, of which Spring's scheduling knows nothing when it destroys it. */
+    /** Adds a proxy for application advice. Spring's scheduling does not see this proxy when the bean is destroyed. */
     static class Advice implements BeanPostProcessor {
 
         @Override

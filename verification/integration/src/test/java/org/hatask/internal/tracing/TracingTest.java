@@ -46,7 +46,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What OpenTelemetry gets to see of two nodes, each with an SDK of its own: n1 leads, n2 works for it. */
+/** Tests the OpenTelemetry spans of two nodes, each with its own SDK. n1 is the master and n2 is a worker. */
 @HaClusterTest(
         nodes = 0,
         classes = TracingTest.Application.class,
@@ -116,7 +116,7 @@ class TracingTest {
         }
     }
 
-    /** The lines of the desks with what their patterns can show beside them. */
+    /** Collects the log lines of the test beans, with their MDC values. */
     private static final class Lines extends AppenderBase<ILoggingEvent> {
 
         record Line(String text, Map<String, String> context) {}
@@ -161,7 +161,7 @@ class TracingTest {
         LINES.lines.clear();
     }
 
-    /** As a request of n1 would, for a customer. */
+    /** Runs the work inside an observation, like a customer's request on n1. */
     private static void called(Observation.CheckedRunnable<Exception> work) throws Exception {
         Tracer tracer = nodes.node("n1").bean(Tracer.class);
         Observation.createNotStarted("caller", nodes.node("n1").bean(ObservationRegistry.class))
@@ -176,7 +176,7 @@ class TracingTest {
         return nodes.node("n1").bean(Desk.class);
     }
 
-    /** Ended spans below the parent, in the order of their beginning. */
+    /** Returns the finished child spans of the parent, ordered by start time. */
     private static List<SpanData> below(SpanData parent) {
         return SPANS.getFinishedSpanItems().stream()
                 .filter(span -> span.getParentSpanId().equals(parent.getSpanId()))
@@ -207,7 +207,7 @@ class TracingTest {
     void callerAttemptsAndTheirExecutionElsewhereAreOneTrace() throws Exception {
         called(() -> desk().settle("x"));
 
-        // A node may answer before it has ended its own span.
+        // A node may respond before its own span has ended.
         await().untilAsserted(() -> assertThat(SPANS.getFinishedSpanItems()).hasSize(8));
         SpanData caller = root();
         assertThat(SPANS.getFinishedSpanItems())
@@ -268,7 +268,7 @@ class TracingTest {
                     .containsEntry("spanId", only(below(attempts.get(i))).getSpanId())
                     .containsEntry("customer", "c7");
         }
-        // The lines after the call within the task are its own again.
+        // After the nested call, the log lines have the outer task's values again.
         assertThat(List.of(
                         LINES.contexts("settling x").get(0),
                         LINES.contexts("settled x").get(0)))

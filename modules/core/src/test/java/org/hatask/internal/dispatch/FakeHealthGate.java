@@ -13,22 +13,22 @@ import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes are fit but for those that a test names; everything it is told is written down. */
-public final class FakeFitness implements NodeHealthGate {
+/** Treats all nodes as healthy except those that a test names, and records all notifications. */
+public final class FakeHealthGate implements NodeHealthGate {
 
-    final Set<String> unfit = new HashSet<>();
+    final Set<String> unhealthy = new HashSet<>();
     final Set<String> denying = new HashSet<>();
-    final Set<String> barred = new HashSet<>();
-    final List<String> told = new CopyOnWriteArrayList<>();
+    final Set<String> forcedOpen = new HashSet<>();
+    final List<String> events = new CopyOnWriteArrayList<>();
 
     @Override
     public List<Node> withoutForcedOpen(List<Node> nodes) {
-        return nodes.stream().filter(node -> !barred.contains(node.id())).toList();
+        return nodes.stream().filter(node -> !forcedOpen.contains(node.id())).toList();
     }
 
     @Override
     public List<Node> admitNodes(List<Node> nodes) {
-        return nodes.stream().filter(node -> !unfit.contains(node.id())).toList();
+        return nodes.stream().filter(node -> !unhealthy.contains(node.id())).toList();
     }
 
     @Override
@@ -43,7 +43,7 @@ public final class FakeFitness implements NodeHealthGate {
 
     @Override
     public NodeCondition condition(Node node) {
-        return unfit.contains(node.id())
+        return unhealthy.contains(node.id())
                 ? new NodeCondition(Status.SICK, "a test says so", Instant.EPOCH)
                 : new NodeCondition(Status.UP, null, Instant.EPOCH);
     }
@@ -53,16 +53,16 @@ public final class FakeFitness implements NodeHealthGate {
         if (!anyway && denying.contains(node.id())) {
             return null;
         }
-        told.add("begin " + node.id());
+        events.add("begin " + node.id());
         return new AttemptPermit() {
             @Override
             public void complete(Outcome outcome, long now) {
-                told.add("ended " + node.id() + " " + outcome.getClass().getSimpleName());
+                events.add("ended " + node.id() + " " + outcome.getClass().getSimpleName());
             }
 
             @Override
             public void abandon() {
-                told.add("abandoned " + node.id());
+                events.add("abandoned " + node.id());
             }
         };
     }

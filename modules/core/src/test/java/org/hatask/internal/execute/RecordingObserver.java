@@ -5,32 +5,32 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down all that an observer is told. */
-public final class Recorder implements TaskObserver {
+/** Records all notifications of a {@link TaskObserver} as text. Thread-safe. */
+public final class RecordingObserver implements TaskObserver {
 
-    public final List<String> told = new CopyOnWriteArrayList<>();
+    public final List<String> events = new CopyOnWriteArrayList<>();
 
-    /** How long everything that ended had taken, in the order of its end. */
+    /** The reported durations, in the order in which the calls, attempts and runs finished. */
     public final List<Long> tookNanos = new CopyOnWriteArrayList<>();
 
     @Override
     public CallObserver callStarted(TaskDefinition task, String taskId) {
-        told.add("called " + taskId);
+        events.add("called " + taskId);
         return new CallObserver() {
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-                String what = node.id() + "#" + attempt.number();
-                told.add("try " + what + (here ? " here" : ""));
+                String label = node.id() + "#" + attempt.number();
+                events.add("try " + label + (here ? " here" : ""));
                 return (outcome, nanos) -> {
-                    told.add(outcome.kind() + " " + what);
+                    events.add(outcome.kind() + " " + label);
                     tookNanos.add(nanos);
                 };
             }
 
             @Override
-            public void finished(CallResult ending, @Nullable Throwable error, long nanos) {
+            public void finished(CallResult result, @Nullable Throwable error, long nanos) {
                 tookNanos.add(nanos);
-                told.add("ended " + ending
+                events.add("ended " + result
                         + (error == null ? "" : " " + error.getClass().getSimpleName()));
             }
         };
@@ -38,9 +38,9 @@ public final class Recorder implements TaskObserver {
 
     @Override
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
-        told.add("begun " + origin + " on " + Thread.currentThread().getName().replaceAll("[0-9]+$", ""));
+        events.add("begun " + origin + " on " + Thread.currentThread().getName().replaceAll("[0-9]+$", ""));
         return (outcome, nanos) -> {
-            told.add("ran " + outcome.kind());
+            events.add("ran " + outcome.kind());
             tookNanos.add(nanos);
         };
     }
