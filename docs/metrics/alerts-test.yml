@@ -3,7 +3,7 @@ rule_files: [alerts.yml]
 evaluation_interval: 15s
 
 tests:
-  - name: a hand-over is no reason to wake anybody, a missing master is
+  - name: a missing master fires an alert, but a hand-over does not
     interval: 15s
     input_series:
       - series: ha_tasks_runnable{job="desk", instance="a", tasks="master"}
@@ -16,9 +16,9 @@ tests:
         alertname: HaTasksStopped
         exp_alerts:
           - exp_labels: {severity: critical, job: desk, tasks: master}
-            exp_annotations: {summary: "The master tasks of desk cannot run: /actuator/ha/status says why."}
+            exp_annotations: {summary: "The master tasks of desk cannot run. See /actuator/ha/status for the reason."}
 
-  - name: two masters in one round of scrapes are a hand-over, in many they are not
+  - name: two masters fire an alert only if many rounds of scrapes show them
     interval: 15s
     input_series:
       - series: ha_node_role{job="desk", instance="a", role="master"}
@@ -31,9 +31,9 @@ tests:
         alertname: HaTwoMasters
         exp_alerts:
           - exp_labels: {severity: critical, job: desk}
-            exp_annotations: {summary: "2 nodes of desk say that they are master."}
+            exp_annotations: {summary: "2 nodes of desk report the master role."}
 
-  - name: a lease that was short for a moment is told
+  - name: a lease that was short for a moment fires an alert
     interval: 15s
     input_series:
       - series: ha_lease_left_seconds{job="desk", instance="b"}
@@ -44,9 +44,9 @@ tests:
         alertname: HaLeaseShort
         exp_alerts:
           - exp_labels: {severity: warning, job: desk, instance: b}
-            exp_annotations: {summary: "The master b was within a second of the end of its lease."}
+            exp_annotations: {summary: "The master b had less than one second left on its lease."}
 
-  - name: the first unknown outcome counts although its counter is new, and is over after a while
+  - name: the first unknown outcome fires an alert although its counter is new, and the alert ends later
     interval: 15s
     input_series:
       - series: ha_task_calls_seconds_count{job="desk", instance="a", task="desk.price", role="master", outcome="succeeded"}
@@ -59,10 +59,10 @@ tests:
         alertname: HaOutcomeUnknown
         exp_alerts:
           - exp_labels: {severity: warning, job: desk, task: desk.price}
-            exp_annotations: {summary: "Of calls of desk.price nobody knows whether they were executed."}
+            exp_annotations: {summary: "The outcome of some calls of desk.price is unknown. These calls may have run."}
       - {eval_time: 12m, alertname: HaOutcomeUnknown}
 
-  - name: a later one counts, too
+  - name: an increase of an existing counter fires an alert
     interval: 15s
     input_series:
       - series: ha_task_calls_seconds_count{job="desk", instance="a", task="desk.price", role="master", outcome="not_executed"}
@@ -73,9 +73,9 @@ tests:
         alertname: HaCallsNotExecuted
         exp_alerts:
           - exp_labels: {severity: critical, job: desk, task: desk.price}
-            exp_annotations: {summary: "Calls of desk.price found no node that executes them."}
+            exp_annotations: {summary: "Calls of desk.price did not run, because no node was available."}
 
-  - name: few failures are usual, many are not
+  - name: many failures fire an alert, but a few do not
     interval: 15s
     input_series:
       - series: ha_task_calls_seconds_count{job="desk", instance="a", task="desk.price", role="any", outcome="succeeded"}
@@ -90,7 +90,7 @@ tests:
           - exp_labels: {severity: warning, job: desk, task: desk.price}
             exp_annotations: {summary: "50% of the calls of desk.price fail."}
 
-  - name: a node without a queue cannot have a full one
+  - name: a node without a queue does not fire the alert for a full queue
     interval: 15s
     input_series:
       - series: ha_executor_queued{job="desk", instance="a"}
@@ -106,9 +106,9 @@ tests:
         alertname: HaQueueFull
         exp_alerts:
           - exp_labels: {severity: warning, job: desk, instance: b}
-            exp_annotations: {summary: "b is about to refuse tasks: its queue is full to four fifths."}
+            exp_annotations: {summary: "b will soon refuse tasks, because its queue is more than 80% full."}
 
-  - name: nodes that do not agree for long are told
+  - name: a lasting difference in the number of members fires an alert
     interval: 15s
     input_series:
       - series: ha_cluster_members{job="desk", instance="a", state="up"}
@@ -123,9 +123,9 @@ tests:
         alertname: HaMembersDiffer
         exp_alerts:
           - exp_labels: {severity: warning, job: desk}
-            exp_annotations: {summary: "The nodes of desk do not agree on who is a member."}
+            exp_annotations: {summary: "The nodes of desk report different numbers of members."}
 
-  - name: a node that others leave out is named
+  - name: the alert names the node that other nodes exclude
     interval: 15s
     input_series:
       - series: ha_breaker_state{job="desk", instance="a", peer="n3", state="sick"}
@@ -139,7 +139,7 @@ tests:
         alertname: HaNodeSick
         exp_alerts:
           - exp_labels: {severity: warning, job: desk, peer: n3}
-            exp_annotations: {summary: "2 nodes of desk give no work to n3."}
+            exp_annotations: {summary: "2 nodes of desk send no tasks to n3."}
 
   - name: failed work is reported until it is resolved
     interval: 15s

@@ -1,7 +1,7 @@
-# Alerts for a cluster of HA Task. Each says what to do in docs/metrics.md#alerts.
+# Alert rules for an HA Task cluster. docs/metrics.md#alerts gives the remedy for each alert.
 #
-# They take all instances of a job for one cluster: where that is not so, such as with one job for several namespaces, add
-# the label that divides them to every "by". Tested with promtool, see alerts-test.yml.
+# The rules treat all instances of a job as one cluster. If a job has several clusters, for example in several namespaces, add
+# the label that separates the clusters to every "by". alerts-test.yml tests the rules with promtool.
 groups:
   - name: ha-task-cluster
     rules:
@@ -10,41 +10,41 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The {{ $labels.tasks }} tasks of {{ $labels.job }} cannot run: /actuator/ha/status says why."
+          summary: "The {{ $labels.tasks }} tasks of {{ $labels.job }} cannot run. See /actuator/ha/status for the reason."
       - alert: HaTwoMasters
         expr: sum by (job) (ha_node_role{role="master"}) > 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} nodes of {{ $labels.job }} say that they are master."
+          summary: "{{ $value }} nodes of {{ $labels.job }} report the master role."
       - alert: HaMasterChangesOften
         expr: max by (job) (increase(ha_cluster_master_changes_total[15m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: "The master of {{ $labels.job }} has changed more than three times in a quarter of an hour."
+          summary: "The master of {{ $labels.job }} has changed more than three times in 15 minutes."
       - alert: HaLeaseShort
         expr: min_over_time(ha_lease_left_seconds[2m]) < 1
         labels: {severity: warning}
         annotations:
-          summary: "The master {{ $labels.instance }} was within a second of the end of its lease."
+          summary: "The master {{ $labels.instance }} had less than one second left on its lease."
       - alert: HaNodeOutside
         expr: ha_node_state{state="joining"} == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs and is no member of its cluster."
+          summary: "{{ $labels.instance }} is running but is not a member of its cluster."
       - alert: HaMembersDiffer
         expr: min by (job) (sum by (job, instance) (ha_cluster_members)) < max by (job) (sum by (job, instance) (ha_cluster_members))
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: "The nodes of {{ $labels.job }} do not agree on who is a member."
+          summary: "The nodes of {{ $labels.job }} report different numbers of members."
       - alert: HaCoordinationLost
         expr: ha_coordination_state{state="connected"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has no connection to ZooKeeper."
+          summary: "{{ $labels.instance }} has no connection to ZooKeeper or the coordination database."
   - name: ha-task-nodes
     rules:
       - alert: HaNodeSick
@@ -52,18 +52,18 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes of {{ $labels.job }} give no work to {{ $labels.peer }}."
+          summary: "{{ $value }} nodes of {{ $labels.job }} send no tasks to {{ $labels.peer }}."
       - alert: HaPanic
         expr: max by (job) (ha_breaker_panic) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "So many nodes of {{ $labels.job }} look sick that all are used."
+          summary: "So many nodes of {{ $labels.job }} appear sick that failure detection is ignored."
       - alert: HaTaskStuck
         expr: ha_tasks_stuck > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} tasks on {{ $labels.instance }} do not end, although they were interrupted."
+          summary: "{{ $value }} tasks on {{ $labels.instance }} keep running although they were interrupted."
       - alert: HaTaskSick
         expr: max by (job) (ha_tasks_sick) > 0
         labels: {severity: warning}
@@ -74,13 +74,13 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is about to refuse tasks: its queue is full to four fifths."
+          summary: "{{ $labels.instance }} will soon refuse tasks, because its queue is more than 80% full."
       - alert: HaLinkSlow
         expr: rate(ha_link_round_trip_seconds_sum[5m]) / rate(ha_link_round_trip_seconds_count[5m]) > 0.25
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "From {{ $labels.instance }} to {{ $labels.peer }} and back takes {{ $value | humanizeDuration }}."
+          summary: "A round trip from {{ $labels.instance }} to {{ $labels.peer }} takes {{ $value | humanizeDuration }}."
   - name: ha-task-calls
     rules:
       - alert: HaCallsFail
@@ -90,7 +90,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.task }} fail."
       - alert: HaCallsNotExecuted
-        # A counter appears with its first event, when it has not increased yet.
+        # A counter appears with its first event, and increase() misses that event. The second part detects a new counter.
         expr: |
           sum by (job, task) (increase(ha_task_calls_seconds_count{outcome="not_executed"}[5m])) > 0
           or sum by (job, task) (
@@ -98,7 +98,7 @@ groups:
           ) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Calls of {{ $labels.task }} found no node that executes them."
+          summary: "Calls of {{ $labels.task }} did not run, because no node was available."
       - alert: HaOutcomeUnknown
         expr: |
           sum by (job, task) (increase(ha_task_calls_seconds_count{outcome="unknown"}[5m])) > 0
@@ -107,12 +107,12 @@ groups:
           ) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Of calls of {{ $labels.task }} nobody knows whether they were executed."
+          summary: "The outcome of some calls of {{ $labels.task }} is unknown. These calls may have run."
       - alert: HaRetryBudgetUsedUp
         expr: sum by (job, instance) (increase(ha_retry_budget_denied_total[5m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not try failed calls again: its retry budget is used up."
+          summary: "{{ $labels.instance }} does not retry failed calls, because its retry budget is used up."
   - name: ha-task-durable
     rules:
       - alert: HaDurableTasksWait
@@ -130,7 +130,7 @@ groups:
         expr: max by (job) (ha_durable_tasks{state="parked"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} durable tasks of {{ $labels.job }} are laid aside and wait for an operator."
+          summary: "{{ $value }} durable tasks of {{ $labels.job }} are parked and wait for an operator."
       - alert: HaDurableRecordsUnreadable
         expr: max by (job) (ha_durable_unreadable) > 0
         labels: {severity: warning}
