@@ -138,7 +138,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         long start = System.nanoTime();
         log.info("Node {} is draining; {} tasks are still in flight", node.id(), executor.inFlight());
         long drainEnd = start + limits.timeout().toNanos();
-        long end = start + limits.total().plus(RELEASE_TIMEOUT).toNanos();
+        long deadline = start + limits.total().plus(RELEASE_TIMEOUT).toNanos();
 
         // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
         // deadline.
@@ -150,15 +150,15 @@ public final class NodeLifecycle implements SmartLifecycle {
             delayResignation(drainEnd);
         }
         CompletableFuture<Void> groupsHandedOver = groups.resign();
-        election.resign("shutdown of " + node.id(), until(end));
-        await(groupsHandedOver, until(end));
+        election.resign("shutdown of " + node.id(), until(deadline));
+        await(groupsHandedOver, until(deadline));
         long handedOver = System.nanoTime();
-        await(drained, until(end));
+        await(drained, until(deadline));
         transport.goAway();
         awaitCalls.accept(until(drainEnd));
 
-        await(inBackground(beforeLeaving), until(end));
-        await(inBackground(membership::leave), until(end).plus(MIN_LEAVE_TIMEOUT));
+        await(inBackground(beforeLeaving), until(deadline));
+        await(inBackground(membership::leave), until(deadline).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
                 "Node {} has left cluster '{}': mastership handed over after {}, drained after {}",
@@ -173,13 +173,13 @@ public final class NodeLifecycle implements SmartLifecycle {
      * they accept the masterships that the running tasks still need. Hand-overs to a node that is up are not delayed.
      */
     private void delayResignation(long drainEnd) {
-        long end = System.nanoTime()
+        long deadline = System.nanoTime()
                 + Math.min(MAX_RESIGNATION_DELAY.toNanos(), until(drainEnd).toNanos() / 4);
-        await(new CompletableFuture<>(), Collections.min(List.of(RESIGNATION_DELAY, until(end))));
+        await(new CompletableFuture<>(), Collections.min(List.of(RESIGNATION_DELAY, until(deadline))));
         for (ClusterView view = cluster.view();
-                view.master() == null && !until(end).isZero();
+                view.master() == null && !until(deadline).isZero();
                 view = cluster.view()) {
-            await(view.changed(), until(end));
+            await(view.changed(), until(deadline));
         }
     }
 

@@ -166,14 +166,14 @@ public final class LinkTransport implements TaskTransport {
         PeerLinks.CallRoute route = registry.isClosed()
                 ? new PeerLinks.Unavailable(LinkRegistry.STOPPING, false)
                 : peer.route(call, target.id(), System.nanoTime());
-        if (route instanceof PeerLinks.UseLink over) {
-            over.link().call(call);
-            if (over.dial()) {
+        if (route instanceof PeerLinks.UseLink use) {
+            use.link().call(call);
+            if (use.dial()) {
                 dialler.dial(target, peer);
             }
-        } else if (route instanceof PeerLinks.Unavailable notNow) {
-            call.completeNotSent(notNow.reason(), notNow.gone());
-        } else if (route instanceof PeerLinks.AwaitDial waits && waits.dial()) {
+        } else if (route instanceof PeerLinks.Unavailable unavailable) {
+            call.completeNotSent(unavailable.reason(), unavailable.gone());
+        } else if (route instanceof PeerLinks.AwaitDial awaitDial && awaitDial.dial()) {
             dialler.dial(target, peer);
         }
         return call.outcome();

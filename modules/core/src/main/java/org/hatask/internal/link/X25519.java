@@ -34,10 +34,10 @@ final class X25519 {
      *
      * @throws GeneralSecurityException if the public key has a small order, which would make the secret predictable
      */
-    static byte[] agree(PrivateKey own, byte[] other) throws GeneralSecurityException {
+    static byte[] agree(PrivateKey privateKey, byte[] remoteKey) throws GeneralSecurityException {
         KeyAgreement agreement = KeyAgreement.getInstance("X25519");
-        agreement.init(own);
-        agreement.doPhase(publicKey(other), true);
+        agreement.init(privateKey);
+        agreement.doPhase(publicKey(remoteKey), true);
         return agreement.generateSecret();
     }
 
