@@ -20,27 +20,31 @@
     <maven.compiler.release>${java.version}</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <!-- The time in all archives, so that who builds the same sources gets the same jars. -->
+    <!-- A fixed timestamp in all archives makes the build reproducible. -->
     <project.build.outputTimestamp>2026-12-18T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Warnings differ from JDK to JDK; those of the oldest supported one fail the build. -->
+    <!-- Warnings differ between JDKs, so only the oldest supported JDK fails the build on warnings. -->
     <compiler.failOnWarning>false</compiler.failOnWarning>
 
-    <!-- What tests leave in the directory for temporary files goes with the build's own: it must be known when the JVM starts.
-         No disk is waited for by the ZooKeeper servers of tests, which only processes survive. -->
+    <!--
+      Temporary files go to the build directory, so that mvn clean removes them. This must be set when the JVM starts. ZooKeeper skips
+      fsync, because its test data only has to survive the death of a process.
+    -->
     <test.jvm.options>"-Djava.io.tmpdir=${project.build.directory}" -Dzookeeper.forceSync=no</test.jvm.options>
-    <!-- Tests start much and repeat little: the compiler for what is repeated takes two fifths of all processor time.
-         The initial metaspace size avoids full collections while classes are loaded. -->
+    <!--
+      Tests mostly run startup code once, so the optimizing compiler is disabled. It would use two fifths of all CPU time. The initial
+      metaspace size avoids full collections while classes are loaded.
+    -->
     <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=256m</test.jvm.compiler>
 
-    <!-- What is marked with @Proof waits for: mvn verify -Pproof -->
+    <!-- Tests marked with @Proof run only with: mvn verify -Pproof -->
     <excludedGroups>proof</excludedGroups>
     <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
     <fuzz.phase>none</fuzz.phase>
 
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud.version>2025.0.3</spring-cloud.version>
-    <!-- The newest patches of what Spring Boot manages, with fixes of weaknesses that its release does not have yet. -->
+    <!-- Patch versions with security fixes that the Spring Boot release does not include yet. -->
     <tomcat.version>10.1.63</tomcat.version>
     <netty.version>4.1.141.Final</netty.version>
     <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
@@ -60,8 +64,10 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- The first import that manages an artifact wins. Curator's BOM stands before Spring Cloud's, which would
-           otherwise mix an older Curator and ZooKeeper in. -->
+      <!--
+        The first import that manages an artifact wins. Curator's BOM precedes Spring Cloud's BOM, which manages an older Curator and
+        ZooKeeper.
+      -->
       <dependency>
         <groupId>org.apache.tomcat.embed</groupId>
         <artifactId>tomcat-embed-core</artifactId>
@@ -117,7 +123,7 @@
         <artifactId>zookeeper</artifactId>
         <version>${zookeeper.version}</version>
         <exclusions>
-          <!-- ZooKeeper brings a logging back end of its own; the application chooses its own. -->
+          <!-- Excludes ZooKeeper's logging back end, because the application chooses the back end. -->
           <exclusion>
             <groupId>ch.qos.logback</groupId>
             <artifactId>*</artifactId>
@@ -163,7 +169,7 @@
         <artifactId>selenium</artifactId>
         <version>${axe-core.version}</version>
         <exclusions>
-          <!-- Its script is all that is needed. -->
+          <!-- Only the JavaScript file in this artifact is needed. -->
           <exclusion>
             <groupId>*</groupId>
             <artifactId>*</artifactId>
@@ -227,7 +233,7 @@
             <failOnWarning>${compiler.failOnWarning}</failOnWarning>
             <compilerArgs>
               <arg>-Xlint:all,-try,-processing,-serial,-options,-classfile</arg>
-              <!-- Else the first message of each shape takes milliseconds: at the start, and just when a node has died. -->
+              <!-- Otherwise the first run of each string concatenation takes milliseconds, which delays startup and failover. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
@@ -378,7 +384,7 @@
         <module>verification/sample-cluster</module>
       </modules>
     </profile>
-    <!-- Runs what is marked with @Proof and nothing else: mvn verify -Pproof -->
+    <!-- Runs only the tests marked with @Proof: mvn verify -Pproof -->
     <profile>
       <id>proof</id>
       <properties>
@@ -386,7 +392,7 @@
         <excludedGroups/>
       </properties>
     </profile>
-    <!-- What a repository wants beside the jars: mvn deploy -Prelease -Dlibrary -->
+    <!-- Adds the artifacts that Maven repositories require: mvn deploy -Prelease -Dlibrary -->
     <profile>
       <id>release</id>
       <build>
@@ -432,7 +438,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <!-- The compiler has judged it already. -->
+              <!-- The compiler has already run doclint. -->
               <doclint>none</doclint>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
@@ -453,7 +459,10 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter works on the compiler's own classes, so one JDK speaks for all. Repair with: mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2' -->
+      <!--
+        The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with:
+        mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2'
+      -->
       <id>format</id>
       <activation>
         <jdk>[17,18)</jdk>

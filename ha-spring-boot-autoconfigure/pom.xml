@@ -11,7 +11,7 @@
 
   <artifactId>ha-spring-boot-autoconfigure</artifactId>
   <name>HA Task: auto-configuration</name>
-  <description>Wires the modules into an application of any supported Spring Boot</description>
+  <description>Configures HA Task in an application on any supported Spring Boot version</description>
 
   <dependencies>
     <dependency>
@@ -22,7 +22,7 @@
       <groupId>org.hatask</groupId>
       <artifactId>ha-jdbc</artifactId>
     </dependency>
-    <!-- The starters add it. An application that uses only its database may exclude it. -->
+    <!-- The starters add this module. An application that uses only its database may exclude it. -->
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>ha-zookeeper</artifactId>
@@ -33,7 +33,7 @@
       <artifactId>spring-boot-autoconfigure</artifactId>
     </dependency>
 
-    <!-- What the application has or has not. -->
+    <!-- Used only if the application has them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>

@@ -11,7 +11,7 @@
 
   <artifactId>ha-spring-boot-starter</artifactId>
   <name>HA Task: starter for Spring Boot 3.5</name>
-  <description>All that an application on Spring Boot 3.5 needs for @HaTask</description>
+  <description>The dependencies that an application on Spring Boot 3.5 needs for @HaTask</description>
 
   <dependencies>
     <dependency>
@@ -38,7 +38,7 @@
       <id>release</id>
       <build>
         <plugins>
-          <!-- It has no classes, and a repository wants this jar all the same. -->
+          <!-- This module has no classes, but Maven repositories require this jar. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-jar-plugin</artifactId>

@@ -9,7 +9,7 @@
   </parent>
 
   <artifactId>sample-app</artifactId>
-  <name>HA Task: sample, a pricing desk</name>
+  <name>HA Task: sample application</name>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -10,7 +10,7 @@
 
   <artifactId>ha-actuator</artifactId>
   <name>HA Task: actuator</name>
-  <description>The endpoint, health, metrics and console</description>
+  <description>The actuator endpoint, health indicators, metrics and web console</description>
 
   <dependencies>
     <dependency>

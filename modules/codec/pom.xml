@@ -10,7 +10,7 @@
 
   <artifactId>ha-codec</artifactId>
   <name>HA Task: codec</name>
-  <description>Serializes values and exceptions by their state</description>
+  <description>Serializes and copies task arguments, results and exceptions</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
 
   <artifactId>ha-coordination</artifactId>
   <name>HA Task: coordination</name>
-  <description>Membership, election, leases, groups and operator commands, over a small store</description>
+  <description>Membership, election, leases, groups and operator commands on top of a coordination store</description>
 
   <properties>
     <!-- Many of these tests mostly wait for sessions and leases to expire. -->

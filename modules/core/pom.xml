@@ -10,7 +10,7 @@
 
   <artifactId>ha-core</artifactId>
   <name>HA Task: core</name>
-  <description>A call from the annotation to the result: dispatch, link, execution, failure detection and node lifecycle</description>
+  <description>Dispatches and executes task calls, connects nodes, detects failures and manages the node lifecycle</description>
 
   <properties>
     <!-- Many of these tests mostly wait for sessions and leases to expire. -->

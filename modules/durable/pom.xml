@@ -10,7 +10,7 @@
 
   <artifactId>ha-durable</artifactId>
   <name>HA Task: durable tasks</name>
-  <description>Stored tasks and schedules, over a task store</description>
+  <description>Durable tasks and schedules on top of a task store</description>
 
   <properties>
     <!-- Many of these tests mostly wait for sessions and leases to expire. -->

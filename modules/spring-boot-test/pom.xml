@@ -10,11 +10,11 @@
 
   <artifactId>ha-spring-boot-test</artifactId>
   <name>HA Task: test kit</name>
-  <description>Clusters of an application in one process, for tests of what happens when nodes fail</description>
+  <description>Runs several nodes of an application in one JVM, to test node failures</description>
 
-  <!-- Its tests start applications, so they are in verification/integration. -->
+  <!-- This module's tests start applications, so they are in verification/integration. -->
   <dependencies>
-    <!-- Comes with the application's starter, together with what fits its generation of Spring Boot. -->
+    <!-- The application's starter provides this module, with the libraries for its Spring Boot version. -->
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>ha-jdbc</artifactId>

@@ -9,8 +9,8 @@
   </parent>
 
   <artifactId>ha-spring-boot3</artifactId>
-  <name>HA Task: for Spring Boot 3.5</name>
-  <description>What is different on Spring Boot 3.5</description>
+  <name>HA Task: Spring Boot 3.5 support</name>
+  <description>The code and dependencies that are specific to Spring Boot 3.5</description>
 
   <dependencies>
     <dependency>
@@ -18,7 +18,7 @@
       <artifactId>ha-spring-boot-autoconfigure</artifactId>
     </dependency>
 
-    <!-- What an application expects of these, and no more: whoever uses them itself declares them, and gets all. -->
+    <!-- Includes only the parts of these libraries that HA Task needs. An application that uses them directly declares them itself. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
@@ -52,7 +52,7 @@
       </exclusions>
     </dependency>
 
-    <!-- What the application has or has not. -->
+    <!-- Used only if the application has them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>

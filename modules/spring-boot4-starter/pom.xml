@@ -10,7 +10,7 @@
 
   <artifactId>ha-spring-boot4-starter</artifactId>
   <name>HA Task: starter for Spring Boot 4</name>
-  <description>All that an application on Spring Boot 4 needs for @HaTask</description>
+  <description>The dependencies that an application on Spring Boot 4 needs for @HaTask</description>
 
   <properties>
     <spring-boot.version>4.2.0</spring-boot.version>
@@ -27,7 +27,7 @@
       <groupId>org.hatask</groupId>
       <artifactId>ha-zookeeper</artifactId>
       <exclusions>
-        <!-- ha-core names the version for Spring Boot 3.5. ha-spring-boot4 brings the right one. -->
+        <!-- ha-core declares the version for Spring Boot 3.5. ha-spring-boot4 provides the version for Spring Boot 4. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-loadbalancer</artifactId>
@@ -49,7 +49,7 @@
       <id>release</id>
       <build>
         <plugins>
-          <!-- It has no classes, and a repository wants this jar all the same. -->
+          <!-- This module has no classes, but Maven repositories require this jar. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-jar-plugin</artifactId>

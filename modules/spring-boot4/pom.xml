@@ -9,8 +9,8 @@
   </parent>
 
   <artifactId>ha-spring-boot4</artifactId>
-  <name>HA Task: for Spring Boot 4</name>
-  <description>What is different on Spring Boot 4</description>
+  <name>HA Task: Spring Boot 4 support</name>
+  <description>The code and dependencies that are specific to Spring Boot 4</description>
 
   <properties>
     <spring-boot.version>4.2.0</spring-boot.version>
@@ -24,7 +24,7 @@
       <groupId>org.hatask</groupId>
       <artifactId>ha-spring-boot-autoconfigure</artifactId>
       <exclusions>
-        <!-- ha-core names the version for Spring Boot 3.5. The starter below brings the right one. -->
+        <!-- ha-core declares the version for Spring Boot 3.5. The starter below provides the version for Spring Boot 4. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-loadbalancer</artifactId>
@@ -32,7 +32,7 @@
       </exclusions>
     </dependency>
 
-    <!-- What an application expects of these, and no more: whoever uses them itself declares them, and gets all. -->
+    <!-- Includes only the parts of these libraries that HA Task needs. An application that uses them directly declares them itself. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
@@ -68,7 +68,7 @@
       </exclusions>
     </dependency>
 
-    <!-- What the application has or has not. -->
+    <!-- Used only if the application has them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>

@@ -26,12 +26,12 @@
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-recipes</artifactId>
       <exclusions>
-        <!-- Curator names an older version, which would fail the rule dependencyConvergence in an application. -->
+        <!-- Curator depends on an older version, which would fail the dependencyConvergence rule in an application. -->
         <exclusion>
           <groupId>org.apache.zookeeper</groupId>
           <artifactId>zookeeper</artifactId>
         </exclusion>
-        <!-- So would Guava's annotations, which are not needed at run time. PostgreSQL's driver has another checker-qual. -->
+        <!-- Guava's annotations would fail that rule too, and are not needed at run time. PostgreSQL's driver uses another checker-qual. -->
         <exclusion>
           <groupId>org.checkerframework</groupId>
           <artifactId>checker-qual</artifactId>

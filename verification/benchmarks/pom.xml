@@ -12,7 +12,7 @@
   <name>HA Task: benchmarks</name>
 
   <properties>
-    <!-- The yardsticks. Only here: no user gets them. -->
+    <!-- The libraries that the benchmarks compare with. No published module depends on them. -->
     <db-scheduler.version>16.7.1</db-scheduler.version>
     <jobrunr.version>8.3.1</jobrunr.version>
     <dubbo.version>3.3.6</dubbo.version>

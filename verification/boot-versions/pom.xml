@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The application of user-app on each Spring Boot, and what happens where versions do not fit: tests only. -->
+<!-- Tests user-app on each Spring Boot version, and the errors for incompatible versions. Contains only tests. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -10,7 +10,7 @@
   </parent>
 
   <artifactId>boot-versions</artifactId>
-  <name>HA Task: tests with each Spring Boot</name>
+  <name>HA Task: Spring Boot compatibility tests</name>
 
   <dependencies>
     <dependency>
@@ -24,7 +24,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- Their jars are started as they are; this has them built before. -->
+    <!-- The tests start the jars of these modules. The dependencies make Maven build the jars first. -->
     <dependency>
       <groupId>com.example</groupId>
       <artifactId>user-app-3.5</artifactId>
@@ -109,7 +109,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <!-- The rolling upgrade leaves a processor for the other classes. -->
+            <!-- The rolling upgrade test leaves enough CPU for the other classes to run concurrently. -->
             <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
             <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
             <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>

@@ -24,7 +24,7 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
     </dependency>
-    <!-- The server too: the campaign starts it as a process of its own. -->
+    <!-- Also contains the database server, which the campaign starts as a separate process. -->
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
@@ -75,9 +75,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Else Failsafe looks for the classes in the repackaged jar, where they are not at the root. -->
+          <!-- Otherwise Failsafe searches the repackaged jar, in which the classes are not at the root. -->
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
-          <!-- The table of figures, or the timeline, is worth reading. -->
+          <!-- Shows the campaign's figures and timeline in the build output. -->
           <redirectTestOutputToFile>false</redirectTestOutputToFile>
           <systemPropertyVariables>
             <campaign.jar>${project.build.directory}/${project.build.finalName}.jar</campaign.jar>

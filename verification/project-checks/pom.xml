@@ -9,7 +9,7 @@
   </parent>
 
   <artifactId>project-checks</artifactId>
-  <name>HA Task: checks of the project</name>
+  <name>HA Task: project checks</name>
   <description>Checks the architecture, the public API and the documentation</description>
 
   <properties>

@@ -9,7 +9,7 @@
   </parent>
 
   <artifactId>sample-cluster</artifactId>
-  <name>HA Task: cluster of the sample</name>
+  <name>HA Task: sample cluster</name>
   <description>The tool behind sample-app/cluster, and the tests that kill and pause real processes</description>
 
   <dependencies>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The class path of applications on Spring Boot 4 with all its web servers: the tests in web-servers start nodes with it. -->
+<!-- Resolves the Spring Boot 4 class path with all web servers. The tests in web-servers start nodes with this class path. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -11,7 +11,7 @@
 
   <artifactId>web-servers-boot4</artifactId>
   <packaging>pom</packaging>
-  <name>HA Task: web servers of Spring Boot 4</name>
+  <name>HA Task: web server class path for Spring Boot 4</name>
 
   <properties>
     <spring-boot.version>4.2.0</spring-boot.version>

@@ -1,6 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- One application on every kind of web server, and on none: tests only. All servers are on the class path of the tests; each
-     node is a process with those taken away that are not its own. -->
+<!--
+  Tests one application on every supported web server and without a web server. The test class path contains all servers. Each node is a
+  process whose class path omits the other servers.
+-->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -11,7 +13,7 @@
   </parent>
 
   <artifactId>web-servers</artifactId>
-  <name>HA Task: tests on every web server</name>
+  <name>HA Task: web server tests</name>
 
   <properties>
     <forkCount>2</forkCount>

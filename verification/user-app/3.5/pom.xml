@@ -14,7 +14,7 @@
   <groupId>com.example</groupId>
   <artifactId>user-app-3.5</artifactId>
   <version>0.1.0-SNAPSHOT</version>
-  <name>HA Task: an application of a user on Spring Boot 3.5</name>
+  <name>HA Task: user application on Spring Boot 3.5</name>
 
   <properties>
     <java.version>17</java.version>
@@ -24,7 +24,7 @@
     <netty.version>4.1.141.Final</netty.version>
     <jackson-bom.version>2.21.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- They run on 4.2, and here with -Pproof. -->
+    <!-- The default build runs the tests on Spring Boot 4.2. This module runs them only with -Pproof. -->
     <skipTests>true</skipTests>
     <spring-boot.aot.skip>${skipTests}</spring-boot.aot.skip>
   </properties>
@@ -83,13 +83,13 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Restarts the application in a process of the tests. -->
+    <!-- A test uses DevTools to restart the application in a child process. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-devtools</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For transactions of JPA; what else is tested has no database. -->
+    <!-- For the JPA tests. Other tests disable the data source. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-data-jpa</artifactId>
@@ -153,7 +153,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <testExcludes>
-            <!-- Runs on 4.2. -->
+            <!-- This test runs only on Spring Boot 4.2. -->
             <testExclude>**/ShedLockMigrationIT.java</testExclude>
           </testExcludes>
         </configuration>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The same application, which boot-versions starts. This Spring Boot needs the BOM of its own Spring Cloud. -->
+<!-- The user application, as started by boot-versions. This Spring Boot version needs the matching Spring Cloud BOM. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -13,7 +13,7 @@
   <groupId>com.example</groupId>
   <artifactId>user-app-4.0</artifactId>
   <version>0.1.0-SNAPSHOT</version>
-  <name>HA Task: an application of a user on Spring Boot 4.0</name>
+  <name>HA Task: user application on Spring Boot 4.0</name>
 
   <properties>
     <java.version>17</java.version>
@@ -53,7 +53,7 @@
       <artifactId>ha-spring-boot4-starter</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
-    <!-- Nothing is tested here. But HA Task finds all that it names among these libraries, which an application may have. -->
+    <!-- This module has no tests. boot-versions checks that HA Task links against these optional libraries. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webflux</artifactId>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The application on today's Spring Boot, as start.spring.io makes it, and the starter. It imports no BOM. -->
+<!-- The user application on the current Spring Boot, as start.spring.io generates it, plus the starter. Imports no BOM. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
@@ -13,7 +13,7 @@
   <groupId>com.example</groupId>
   <artifactId>user-app-4.2</artifactId>
   <version>0.1.0-SNAPSHOT</version>
-  <name>HA Task: an application of a user on Spring Boot 4.2</name>
+  <name>HA Task: user application on Spring Boot 4.2</name>
 
   <properties>
     <java.version>17</java.version>
@@ -71,13 +71,13 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Restarts the application in a process of the tests. -->
+    <!-- A test uses DevTools to restart the application in a child process. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-devtools</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For transactions of JPA; what else is tested has no database. -->
+    <!-- For the JPA tests. Other tests disable the data source. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-data-jpa</artifactId>
@@ -88,7 +88,7 @@
       <artifactId>h2</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- What a job is moved from. -->
+    <!-- For the test of the migration from ShedLock. -->
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-spring</artifactId>
@@ -153,7 +153,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The move from ShedLock mostly waits for its ticks. -->
+          <!-- The ShedLock migration test mostly waits for its schedule. -->
           <forkCount>2</forkCount>
         </configuration>
         <executions>

@@ -4,9 +4,9 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{39} : %m%n</pattern>
     </encoder>
   </appender>
-  <!-- That its ZooKeeper server is for development only is meant here. -->
+  <!-- Suppresses the warning that the embedded ZooKeeper server is for development only. -->
   <logger name="org.hatask.internal.autoconfigure.CoordinationServer" level="ERROR"/>
-  <!-- Nor that the one of the calls is open to all of this machine. -->
+  <!-- Suppresses the connection warnings of the benchmarks' own ZooKeeper server. -->
   <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>

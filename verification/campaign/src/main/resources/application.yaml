@@ -36,11 +36,11 @@ ha:
   election:
     wait: 8s
   failure-detection:
-    # A node that was paused is slow, not sick for minutes: every return of it is worth watching.
+    # Use a paused node again soon after it resumes, so that the campaign exercises every return.
     quarantine: 1s
 
 logging:
-  # Else it would be that of the tests, whose tools are on the class path.
+  # Otherwise the logging configuration of test-support, which is on the class path, would apply.
   config: classpath:campaign/logback-node.xml
   pattern:
     console: "%d{HH:mm:ss.SSS} ${ha.node.id:local} %-5level %-30.30logger{29} : %m%n%wEx"

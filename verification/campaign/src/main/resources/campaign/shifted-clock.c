@@ -1,5 +1,5 @@
-// The wall clock of a process, shifted by the seconds that stand in the file SHIFTED_CLOCK. The monotonic clock stays true.
-// Preloaded into a node; libfaketime does the same for most programs but hangs a JVM at its start.
+// Shifts the wall clock of a process by the seconds in the file named by SHIFTED_CLOCK. The monotonic clock is unchanged.
+// The campaign preloads this library into each node, because libfaketime hangs a JVM at startup.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdlib.h>

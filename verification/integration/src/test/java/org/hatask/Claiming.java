@@ -6,12 +6,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 
-/** What becomes of the claims of a node that looks for durable tasks again and again. */
+/** Injects faults into the claim requests of a node that polls for durable tasks. */
 final class Claiming {
 
     private Claiming() {}
 
-    /** Returns at the node's next claim: one that was on its way already could still take what is submitted now. */
+    /** Sets the network state for claims and waits for the next claim. A claim already in progress could still get a new task. */
     static void set(FlakyStore store, NetworkState line) {
         AtomicInteger claims = new AtomicInteger();
         store.set(line, method -> method.equals("claim") && claims.incrementAndGet() > 0);

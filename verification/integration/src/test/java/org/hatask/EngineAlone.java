@@ -15,7 +15,7 @@ import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 
-/** An application for the test kit, without all else that the class path has: that would take most of a test's time. */
+/** Imports only the auto-configurations that the engine needs in the test kit. The others would take most of a test's time. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ImportAutoConfiguration({

@@ -9,20 +9,20 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.context.ApplicationContext;
 
-/** Alice, who looks after the cluster of a test. */
+/** Reads the endpoint and submits operator commands as the user "alice". */
 public final class Operator {
 
     private static final ObjectMapper JSON = new ObjectMapper().registerModule(new JavaTimeModule());
 
     private Operator() {}
 
-    /** A section of a node's endpoint. */
+    /** Returns a section of a node's endpoint as JSON. */
     public static JsonNode read(ApplicationContext at, String section) {
         Object found = at.getBean(HaEndpoint.class).section(section, null, null, null, null);
         return JSON.valueToTree(found instanceof WebEndpointResponse<?> response ? response.getBody() : found);
     }
 
-    /** Gives an order at a node and waits for its end. */
+    /** Submits an operator command on a node and waits for the command to finish. */
     public static OperatorAction order(ApplicationContext at, OperatorAction.CommandKind kind, String node) {
         return at.getBean(CommandHandler.class)
                 .submit(new CommandHandler.Command(kind, node, null, "alice", "test"))

@@ -28,24 +28,28 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.security.crypto.password.NoOpPasswordEncoder;
 
 /**
- * Several nodes of one application in this process, each with its own web server, over a real ZooKeeper: for tests of these, and of what
- * goes over sockets. All others take {@link org.hatask.test.HaClusterTest} and {@link EngineAlone}.
+ * Runs several nodes of one application in this JVM, each with its own web server, on a real ZooKeeper server. Use this class
+ * to test web servers, ZooKeeper or network traffic. Other tests use {@link org.hatask.test.HaClusterTest} and {@link
+ * EngineAlone}.
  */
 public final class TestNodes implements AutoCloseable {
 
     /** Long enough for any election on a busy machine. */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** The property with the cluster's key, so that no test leaves one in the home directory. */
+    /** Sets the cluster's key, so that no test creates a key file in the home directory. */
     public static final String KEY = "ha.security.key=F/zHe+TieDOBbeqnl1cGavDvMQzHFqXdPvEvlWY/9Uk=";
 
-    /** Property of a test that counts where attempts go: the first link of a JVM is slow, and a call would go elsewhere meanwhile. */
+    /**
+     * Extends the connect timeout for tests that count attempts per node. A JVM's first link is slow, so calls would go
+     * elsewhere.
+     */
     public static final String PATIENT_LINKS = "ha.link.connect-timeout=20s";
 
-    /** Property of an application with metrics, traces, clients and all of the actuator. */
+    /** Enables metrics, tracing, HTTP clients and the whole actuator. */
     public static final String EVERYTHING = Boot.NO_DATABASE;
 
-    /** What the class path has of Spring Boot for a few tests, and would take much of the start of all others. */
+    /** Matches auto-configurations that few tests need and that would slow down the start of all others. */
     private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
             + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
             + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*");
@@ -59,18 +63,16 @@ public final class TestNodes implements AutoCloseable {
     private final TestingServer zooKeeper;
     private final Map<String, ConfigurableApplicationContext> nodes = new LinkedHashMap<>();
 
-    /**
-     * @param properties for every node
-     */
+    /** @param properties applied to every node */
     public TestNodes(Class<?> application, String... properties) throws Exception {
         this.application = application;
         this.properties = List.of(properties);
-        // Ticks of 200 ms allow quick leases. The session is a usual one: a busy machine stands still for a second or
-        // two.
+        // A tick of 200 ms makes leases quick. The session timeout stays normal, because a busy machine stalls for
+        // seconds.
         this.zooKeeper = TestZooKeeper.start(200);
     }
 
-    /** An application with a web server, for a test that says by itself where its nodes meet. */
+    /** Returns a builder for a web application, for tests that configure the coordination store themselves. */
     public static SpringApplicationBuilder application(Class<?> application) {
         return new SpringApplicationBuilder(application)
                 .bannerMode(Banner.Mode.OFF)
@@ -83,7 +85,10 @@ public final class TestNodes implements AutoCloseable {
                         LEAN);
     }
 
-    /** BCrypt is made to take long, at each request; and in search of mixins for Jackson every class of ours is read, at each start. */
+    /**
+     * Disables BCrypt, which is deliberately slow on every request, and Jackson's mixin scan, which reads all classes at every
+     * start.
+     */
     @SuppressWarnings("deprecation")
     private static void spareTheProcessor(ConfigurableListableBeanFactory beans) {
         beans.registerSingleton("passwords", NoOpPasswordEncoder.getInstance());
@@ -101,11 +106,11 @@ public final class TestNodes implements AutoCloseable {
         return start(application, id, moreProperties);
     }
 
-    /** The same with another application, such as another version of it. */
+    /** Starts a node with a different application, for example another version. */
     public ConfigurableApplicationContext start(Class<?> other, String id, String... moreProperties) {
         List<String> all = new ArrayList<>(List.of(
                 KEY,
-                // Without the development server it is the application that exposes it.
+                // Without the development server, the application has to expose the endpoint itself.
                 "management.endpoints.web.exposure.include=health,ha",
                 "ha.node.id=" + id,
                 "ha.zookeeper.connect-string=" + zooKeeper.getConnectString(),
@@ -165,7 +170,7 @@ public final class TestNodes implements AutoCloseable {
         return node(id).getEnvironment().getRequiredProperty("local.server.port", Integer.class);
     }
 
-    /** As the first node knows it. Waits while that knows of none. */
+    /** Returns the master's id as the first node reports it. Waits until that node reports a master. */
     public String masterId() {
         HaCluster first = bean(nodes.keySet().iterator().next(), HaCluster.class);
         return first.master()
@@ -174,14 +179,14 @@ public final class TestNodes implements AutoCloseable {
                 .id();
     }
 
-    /** Gives an order at a node and waits for its end. */
+    /** Submits an operator command on a node and waits for the command to finish. */
     public OperatorAction order(String at, OperatorAction.CommandKind kind, String node) {
         return Operator.order(node(at), kind, node);
     }
 
     /**
-     * Makes sure that the node is master, by an order where it is not. Which one is after the start depends on the strategy, and
-     * with {@code lowest-node-id} the first master may be about to give way to a smaller id.
+     * Makes the node master, with a promote command if necessary. The initial master depends on the election strategy, and with
+     * {@code lowest-node-id} that master may be about to hand over to a lower id.
      */
     public void lead(String id) {
         if (!mastership(id).isHeld()) {
@@ -194,18 +199,18 @@ public final class TestNodes implements AutoCloseable {
                         .isPresent()));
     }
 
-    /** Ids of all running nodes but the master, ordered. */
+    /** Returns the sorted ids of all running nodes except the master. */
     public List<String> workerIds() {
         String master = masterId();
         return nodes.keySet().stream().filter(id -> !id.equals(master)).sorted().toList();
     }
 
-    /** Stops a node in order. */
+    /** Stops a node gracefully. */
     public void stop(String id) {
         nodes.remove(id).close();
     }
 
-    /** A node that the test has closed by itself. */
+    /** Removes a node that the test has already closed. */
     public void forget(String id) {
         nodes.remove(id);
     }

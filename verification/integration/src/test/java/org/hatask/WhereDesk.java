@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A task that says where it is executed, for tests of how nodes reach each other. */
+/** A task that returns the id of the executing node, for tests of connectivity between nodes. */
 class WhereDesk {
 
     private final HaCluster cluster;
@@ -20,7 +20,7 @@ class WhereDesk {
         return cluster.self().id();
     }
 
-    /** Calls it on a node until all that are expected have executed it. */
+    /** Calls the task from one node until every expected node has executed the task. */
     static void awaitCallsReach(TestNodes nodes, String from, String... expected) {
         Set<String> seen = new HashSet<>();
         await().until(() -> {

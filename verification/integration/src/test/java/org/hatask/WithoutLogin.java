@@ -7,7 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 
-/** An application without the login that comes with the Spring Security of the tests' class path. */
+/** Enables auto-configuration without the login that Spring Security on the test class path would add. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

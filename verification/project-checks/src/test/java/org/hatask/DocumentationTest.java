@@ -36,7 +36,7 @@ class DocumentationTest {
         assertThat(named).hasSizeGreaterThan(20);
         assertThat(tests).containsAll(named);
         assertThat(page.lines().filter(line -> line.startsWith("| **") && line.endsWith("| |")))
-                .as("promises that nothing shows")
+                .as("guarantees that name no test")
                 .isEmpty();
     }
 
@@ -51,7 +51,7 @@ class DocumentationTest {
             names.add(name);
             assertThat(rows).containsKey(name);
             assertThat(property.path("description").asText())
-                    .as("what an IDE shows of " + name)
+                    .as("description of " + name)
                     .isNotBlank()
                     .doesNotContain("{@");
             if (property.has("defaultValue")) {
@@ -64,7 +64,7 @@ class DocumentationTest {
         assertThat(names).isEqualTo(rows.keySet());
     }
 
-    /** Of our properties, but for those of tasks and groups, which have names of the application's. */
+    /** Returns the metadata of our properties, except for the maps of tasks and groups, whose keys the application chooses. */
     private static List<JsonNode> metadata() throws IOException {
         JsonNode metadata = new ObjectMapper()
                 .readTree(ROOT.resolve(
@@ -105,7 +105,7 @@ class DocumentationTest {
                 && (hash < 0 || anchors(Files.readString(target)).contains(link.substring(hash + 1)));
     }
 
-    /** As GitHub makes them of headings. */
+    /** Returns the anchors that GitHub generates for the headings. */
     private static Set<String> anchors(String page) {
         Matcher heading = HEADING.matcher(page);
         Set<String> anchors = new TreeSet<>();

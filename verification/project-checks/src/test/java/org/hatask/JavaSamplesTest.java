@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Java samples of the documentation are compiled, as members of a class or as statements of a method, and their tasks defined as
- * at the start of an application. They are shown without imports; what surrounds them is in {@code org.hatask.documented}. {@code …}
- * stands for statements.
+ * Compiles the Java samples in the documentation, as class members or as method statements, and validates their task
+ * definitions. The samples omit imports, and {@code org.hatask.documented} provides their context. {@code …} stands for omitted
+ * statements.
  */
 class JavaSamplesTest {
 
@@ -82,7 +82,7 @@ class JavaSamplesTest {
     private static final Map<String, Sample> samples = new LinkedHashMap<>();
     private static final List<String> mistakes = new ArrayList<>();
 
-    /** The sample begins in the second line. */
+    /** Wraps a sample in a class. The sample starts on the second line. */
     private static final class Source extends SimpleJavaFileObject {
 
         private final Sample sample;

@@ -65,7 +65,7 @@ class JavadocTest {
             return super.visitClass(type, nothing);
         }
 
-        /** What overrides has the comment of what it overrides; constructors are their classes' to explain. */
+        /** Skips overriding methods, which inherit their comment, and constructors, which the class comment covers. */
         @Override
         public Void visitMethod(MethodTree method, Void nothing) {
             boolean overrides = method.getModifiers().getAnnotations().stream()

@@ -52,7 +52,7 @@ import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 import org.xml.sax.InputSource;
 
-/** Whoever copies a sample of the documentation gets what works. Those in Java are {@link JavaSamplesTest}'s. */
+/** Checks that the samples in the documentation work when copied. {@link JavaSamplesTest} covers the Java samples. */
 class SamplesTest {
 
     private static final Path ROOT = Documentation.ROOT;
@@ -60,7 +60,7 @@ class SamplesTest {
     private static final Pattern VARIABLE = Pattern.compile("\\b((?:HA|SERVER|MANAGEMENT|SPRING)_[A-Z_]+)\\b");
     private static final Pattern ACTION = Pattern.compile("\"action\": \"(\\w+)\"");
 
-    /** What an operator has in his environment. */
+    /** The environment variables that the samples expect an operator to set. */
     private static final Map<String, Object> SECRETS = Map.of(
             "HA_KEY",
             Base64.getEncoder().encodeToString(new SecureRandom().generateSeed(32)),
@@ -72,7 +72,7 @@ class SamplesTest {
     private final List<String> mistakes = new ArrayList<>();
     private Map<String, Boolean> known;
 
-    /** Of all libraries here; whether they are maps. */
+    /** Reads the property names of all libraries on the class path, and whether each property is a map. */
     @BeforeEach
     void readMetadata() throws IOException {
         known = new TreeMap<>();
@@ -158,7 +158,7 @@ class SamplesTest {
             for (String variable : all(VARIABLE, sample.text())) {
                 found++;
                 if (!variables.contains(variable)) {
-                    mistakes.add(sample + ": there is no property of " + variable);
+                    mistakes.add(sample + ": there is no property for " + variable);
                 }
             }
         }
@@ -256,7 +256,7 @@ class SamplesTest {
     }
 
     private String problem(String command) throws IOException {
-        // What stands before a command is for its environment.
+        // Skip the environment variables before the command.
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
@@ -309,7 +309,7 @@ class SamplesTest {
         return null;
     }
 
-    /** Scripts, whose options and subcommands stand in the sources of their module; numbers and the sample's nodes do not. */
+    /** Checks that a script's options and subcommands occur in its module's sources. Numbers and node ids are not checked. */
     private static String problemOfOurs(String[] words) throws IOException {
         Path script = ROOT.resolve(words[0]);
         if (!Files.isExecutable(script)) {
@@ -325,7 +325,7 @@ class SamplesTest {
                 if (!name.matches("n?[0-9]+")
                         && !sources.contains('"' + name + '"')
                         && !constant.matcher(sources).find()) {
-                    return "it does not know " + name;
+                    return "the tool has no option or value " + name;
                 }
             }
         }

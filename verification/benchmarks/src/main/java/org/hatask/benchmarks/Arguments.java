@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Those of the form {@code --name=value}. What is wrong with one is an {@link IllegalArgumentException} that says so. */
+/** Parses arguments of the form {@code --name=value}. An invalid argument causes an {@link IllegalArgumentException}. */
 public final class Arguments {
 
     private final Map<String, String> given = new LinkedHashMap<>();
@@ -33,21 +33,22 @@ public final class Arguments {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // As one that is too small.
+            // Reported below, like a number that is too small.
         }
         throw new IllegalArgumentException(
-                "--" + name + " is '" + text + "' but must be a number from " + atLeast + ".");
+                "--" + name + " is '" + text + "' but must be a number of at least " + atLeast + ".");
     }
 
-    /** What is separated by blanks. */
+    /** Splits text at spaces. */
     public static List<String> words(String text) {
         return Arrays.stream(text.split(" ")).filter(word -> !word.isEmpty()).toList();
     }
 
-    /** To be called when all have been asked for. */
+    /** Fails if any option has not been read. Call this method after reading all options. */
     public void nothingElse() {
         if (!given.isEmpty()) {
-            throw new IllegalArgumentException("There is no option " + String.join(", ", given.keySet()) + " here.");
+            throw new IllegalArgumentException(
+                    "There is no option " + String.join(", ", given.keySet()) + " for this benchmark.");
         }
     }
 }

@@ -36,7 +36,7 @@ public final class PostgreSql implements AutoCloseable {
         return server.cpuTime();
     }
 
-    /** What it says to {@code SHOW}, or its version. */
+    /** Returns the value of a server setting, or the server's version. */
     public String tell(String setting) throws SQLException {
         String query = setting.equals("version") ? "SHOW server_version" : "SHOW " + setting;
         try (Connection connection = connect();
@@ -47,7 +47,7 @@ public final class PostgreSql implements AutoCloseable {
         }
     }
 
-    /** Median of what a commit of one row takes that no other goes along with. */
+    /** Measures the median duration of a single-row commit without concurrent commits. */
     public double commitMillis() throws SQLException {
         int commits = 300;
         long[] nanos = new long[commits];
@@ -64,7 +64,7 @@ public final class PostgreSql implements AutoCloseable {
         return nanos[commits / 2] / 1e6;
     }
 
-    /** A new database, and a pool of connections to it. Before that, everything old is written to the disk. */
+    /** Creates a database and a connection pool. A checkpoint first flushes the data of earlier rounds to disk. */
     public HikariDataSource newDatabase(int connections) throws SQLException {
         String name = "b" + ++databases;
         try (Connection connection = connect();
@@ -90,7 +90,7 @@ public final class PostgreSql implements AutoCloseable {
         return source(url + "postgres").getConnection();
     }
 
-    /** Of connections to a database that was started here. */
+    /** Creates a connection pool for a database on a server that this class started. */
     public static HikariDataSource pool(String address) {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(address);
@@ -98,7 +98,7 @@ public final class PostgreSql implements AutoCloseable {
         return pool;
     }
 
-    /** Not by the DriverManager: it asks all drivers, and Ignite's wants more of the JVM than it has here. */
+    /** Avoids DriverManager, which loads all drivers. Ignite's driver fails without additional JVM options. */
     private static DataSource source(String address) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl(address);

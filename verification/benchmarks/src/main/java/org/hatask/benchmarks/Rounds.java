@@ -9,7 +9,7 @@ import java.util.OptionalDouble;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
-/** What several rounds measured: figures by subject and column, one for each round. */
+/** Collects measurements by subject and column, with one value per round. */
 public final class Rounds {
 
     private final Map<String, Map<String, List<Double>>> figures = new LinkedHashMap<>();
@@ -24,17 +24,17 @@ public final class Rounds {
         return List.copyOf(figures.keySet());
     }
 
-    /** Empty when it was not measured. */
+    /** Returns the median of all rounds, or empty if there are no values. */
     public OptionalDouble median(String subject, String column) {
         return median(of(subject, column));
     }
 
-    /** The median of the ratios within each round, as what disturbs a round disturbs both; empty when there is none. */
+    /** Returns the median of the per-round ratios, or empty if there are none. Noise in a round affects both subjects alike. */
     public OptionalDouble ratio(String subject, String to, String column) {
         return ratio(of(subject, column), of(to, column));
     }
 
-    /** The same of two columns of one subject. */
+    /** Returns the median of the per-round ratios between two columns of one subject. */
     public OptionalDouble ratioOfColumns(String subject, String column, String to) {
         return ratio(of(subject, column), of(subject, to));
     }
@@ -47,12 +47,12 @@ public final class Rounds {
         return median(ratios);
     }
 
-    /** The worst of all rounds; empty when it was not measured. */
+    /** Returns the maximum of all rounds, or empty if there are no values. */
     public OptionalDouble highest(String subject, String column) {
         return of(subject, column).stream().mapToDouble(Double::doubleValue).max();
     }
 
-    /** A table of Markdown, so that it can be kept. */
+    /** Prints a Markdown table. */
     public static void print(
             String title,
             String format,

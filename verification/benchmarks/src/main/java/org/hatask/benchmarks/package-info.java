@@ -1,2 +1,2 @@
-/** Measures HA Task beside its yardsticks; see {@code docs/benchmarks.md}. */
+/** Compares the performance of HA Task with other libraries. See {@code docs/benchmarks.md}. */
 package org.hatask.benchmarks;

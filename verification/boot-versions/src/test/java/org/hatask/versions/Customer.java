@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.hatask.versions.ShopNode.Answer;
 
-/** Calls one node again and again, as long as that is to answer: a load balancer, too, sends nothing to a node that is about to stop. */
+/** Calls one node in a loop on its own thread. The test closes a customer before stopping the node, as a load balancer would. */
 final class Customer implements AutoCloseable {
 
     private final ShopNode node;
@@ -42,7 +42,7 @@ final class Customer implements AutoCloseable {
         if (answer.status() == status && answer.body().startsWith(begin)) {
             served.incrementAndGet();
         } else {
-            failures.add(node.id() + " answered, instead of " + begin + ": " + answer);
+            failures.add(node.id() + " should have returned " + begin + ": " + answer);
         }
     }
 
@@ -54,7 +54,7 @@ final class Customer implements AutoCloseable {
         return failures;
     }
 
-    /** When the last call has been answered. */
+    /** Stops calling and waits for the last call to return. */
     @Override
     public void close() throws InterruptedException {
         leaving.countDown();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application whose versions do not fit together ends at once and says which one to take, instead of what it does not find. */
+/** An application with incompatible versions fails at startup, and names the version to use instead of a missing class. */
 @Timeout(300)
 @Proof
 class MisfitIT {
@@ -64,7 +64,7 @@ class MisfitIT {
                 .contains("3.5 (with ha-spring-boot-starter)", "4.2 (with ha-spring-boot4-starter)");
     }
 
-    /** The class path of an application with these libraries as another one has them. */
+    /** Returns the class path of {@code app}, with the matching libraries replaced by those of {@code other}. */
     private static List<Path> with(UserApp app, String libraries, UserApp other) throws IOException {
         List<Path> classPath = new ArrayList<>(app.classPath());
         classPath.removeIf(library -> isOneOf(library, libraries));
@@ -74,7 +74,7 @@ class MisfitIT {
         return classPath;
     }
 
-    /** @param names regular expression for what stands before the version */
+    /** @param names a regular expression for the file name without the version */
     private static boolean isOneOf(Path library, String names) {
         return Pattern.matches(
                 "(" + names + ")-\\d+\\..*\\.jar", library.getFileName().toString());

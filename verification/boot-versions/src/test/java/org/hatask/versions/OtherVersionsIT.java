@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The versions of Spring Boot that the other tests do not run on. */
+/** Covers the versions of Spring Boot that the other tests do not use. */
 @Timeout(300)
 @Proof
 class OtherVersionsIT {

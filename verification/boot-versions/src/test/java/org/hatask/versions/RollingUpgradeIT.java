@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes go from Spring Boot 3.5 to 4.2 one by one, while customers call all that run. The node with the smallest id leads
- * whenever it is there, so that each step is known beforehand.
+ * Upgrades three nodes from Spring Boot 3.5 to 4.2 one by one, while customers call all running nodes. The running node with
+ * the lowest id is always master, which makes each step predictable.
  */
 @Timeout(900)
 @Proof
@@ -95,7 +95,7 @@ class RollingUpgradeIT {
             startOnSpringBoot4(node);
         }
 
-        // Up to the first that was still waiting when the last old node had gone.
+        // Check all deliveries up to the first that was still waiting when the last old node stopped.
         int next = (int) ((System.nanoTime() - begin) / 1_000_000_000 / SECONDS_BETWEEN_DELIVERIES) + 1;
         for (String delivery : waiting.subList(0, next)) {
             assertThat(n3.get("/deliveries/" + delivery).body()).startsWith("1 rice delivered by ");
@@ -107,7 +107,7 @@ class RollingUpgradeIT {
         assertThat(all).allSatisfy(customer -> assertThat(customer.served()).isPositive());
     }
 
-    /** The customers leave it the processors until it answers. */
+    /** Starts a node on Spring Boot 4. The customers slow down to free the CPU until the node responds. */
     private void startOnSpringBoot4(ShopNode node) throws Exception {
         oneStarts = true;
         node.start(BOOT_4_2);
@@ -146,7 +146,7 @@ class RollingUpgradeIT {
         return answer.body();
     }
 
-    /** Whoever is free takes a durable task, so that it may need some until one is executed there. */
+    /** Submits deliveries until one runs on the expected node. Any idle node may claim a durable task. */
     private static void awaitDelivery(ShopNode from, String executedBy) {
         await().atMost(ShopNode.PATIENCE).until(() -> from.get("/deliveries/" + order(from, "/deliveries/tea"))
                 .body()

@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
-/** A node of the application, in a process that can be exchanged for one on another Spring Boot. One thread starts and ends it. */
+/** A node of the shop application, whose process can be restarted on another Spring Boot version. Not thread-safe. */
 final class ShopNode implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(300);
@@ -40,7 +40,7 @@ final class ShopNode implements AutoCloseable {
         return id;
     }
 
-    /** Returns at once. */
+    /** Starts the process and returns immediately. */
     void start(UserApp app) throws IOException {
         process = JavaProcess.mainClass(UserApp.MAIN)
                 .name(id)
@@ -59,13 +59,13 @@ final class ShopNode implements AutoCloseable {
                 .start();
     }
 
-    /** Until its web server answers anything, or it has ended. */
+    /** Waits until the web server responds or the process has exited. */
     void awaitAnswer() {
         await().atMost(PATIENCE)
                 .until(() -> !process.isAlive() || get("/actuator/health").status() != 0);
     }
 
-    /** Until it is ready and sees that many nodes and this one as their master. */
+    /** Waits until the node is healthy and reports the given master and number of members. */
     void awaitMaster(String master, int members) throws IOException {
         await().atMost(PATIENCE)
                 .failFast(() -> assertThat(process.isAlive()).as(process.log()).isTrue())
@@ -78,7 +78,7 @@ final class ShopNode implements AutoCloseable {
                 });
     }
 
-    /** SIGTERM: an orderly stop. */
+    /** Stops the node gracefully with SIGTERM. */
     void stop() throws InterruptedException {
         process.terminate();
         process.awaitExit(PATIENCE);

@@ -13,7 +13,7 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
-/** The application as Maven has packaged it for one Spring Boot, with the libraries that came with it. */
+/** The shop application as Maven packaged it for one Spring Boot version, including its libraries. */
 enum UserApp {
     BOOT_3_5("3.5"),
     BOOT_4_0("4.0"),
@@ -32,11 +32,11 @@ enum UserApp {
         this.version = version;
     }
 
-    /** The application's own classes first. */
+    /** Returns the class path, with the application's own classes first. */
     synchronized List<Path> classPath() throws IOException {
         Path unpacked = Path.of("target", "user-app-" + version).toAbsolutePath();
         if (!isUnpacked) {
-            // That of an earlier build may have other versions.
+            // The directory of an earlier build may contain other versions.
             FileSystemUtils.deleteRecursively(unpacked);
             unpack(unpacked);
             isUnpacked = true;
@@ -48,7 +48,7 @@ enum UserApp {
         return classPath;
     }
 
-    /** A file that Maven has made. */
+    /** Returns a file in the application's build directory. */
     Path built(String name) {
         return Path.of("..", "user-app", version, "target", name);
     }

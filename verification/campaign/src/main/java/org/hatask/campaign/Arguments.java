@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Arguments of the form {@code --name=value}. What is wrong with one is an {@link IllegalArgumentException} that says what to change. */
+/**
+ * Parses arguments of the form {@code --name=value}. An invalid argument causes an {@link IllegalArgumentException} with the
+ * remedy.
+ */
 public final class Arguments {
 
     private final Map<String, String> given = new HashMap<>();
@@ -42,14 +45,14 @@ public final class Arguments {
         return Boolean.parseBoolean(given.get(name));
     }
 
-    /** Of {@code --seconds} or {@code --minutes}. */
+    /** Returns the duration given by {@code --seconds} or {@code --minutes}. */
     public Duration length(int otherwiseMinutes) {
         return given.containsKey("seconds")
                 ? Duration.ofSeconds(number("seconds", 0))
                 : Duration.ofMinutes(number("minutes", otherwiseMinutes));
     }
 
-    /** One of the constants of a type, written as a user writes it: {@code no-lease} for {@code NO_LEASE}. */
+    /** Parses an enum constant from its command-line form, for example {@code no-lease} for {@code NO_LEASE}. */
     public <E extends Enum<E>> E choice(String name, E otherwise) {
         String text = given.get(name);
         if (text == null) {
@@ -63,7 +66,7 @@ public final class Arguments {
                         + Arrays.stream(all).map(Arguments::written).collect(Collectors.joining(", ")) + "."));
     }
 
-    /** How a user writes it. */
+    /** Returns the command-line form of an enum constant. */
     public static String written(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

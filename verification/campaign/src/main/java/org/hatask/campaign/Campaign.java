@@ -11,13 +11,13 @@ import org.hatask.campaign.rig.Injector;
 import org.hatask.campaign.rig.Schedule;
 import org.hatask.campaign.rig.Timeline;
 
-/** One run: start, faults, recovery, stop, judgement. */
+/** Runs one fault campaign: starts a cluster, injects faults, waits for recovery, stops the cluster and checks the history. */
 public final class Campaign {
 
-    /** Of the nodes; see the application's configuration. */
+    /** The session timeout of the nodes. Must match {@code application.yaml}. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
 
-    /** A restarted JVM needs this long to begin to start its node, on a busy machine. */
+    /** Includes the time that a restarted JVM needs to start its node on a busy machine. */
     private static final Duration TO_RECOVER = Duration.ofSeconds(120);
 
     private final Options options;
@@ -41,7 +41,7 @@ public final class Campaign {
         System.exit(new Campaign(options, System.out).run() ? 0 : 1);
     }
 
-    /** Whether nothing was found. */
+    /** Runs the campaign and returns true if no guarantee was violated. */
     boolean run() {
         return judge().findings().isEmpty();
     }
@@ -56,9 +56,9 @@ public final class Campaign {
         try (Cluster cluster = new Cluster(options.directory(), options.setup(), options.seed());
                 Injector injector = new Injector(cluster, timeline)) {
             cluster.start();
-            timeline.add("the cluster is up: the faults begin");
+            timeline.add("cluster is up; fault injection starts");
             injector.run(faults, options.length());
-            timeline.add("the faults are over");
+            timeline.add("fault injection finished");
             Duration health = new Recovery(cluster, timeline).await(TO_RECOVER);
             cluster.stop();
             history = Recording.read(options.directory(), cluster.rows(), injector.refusals(), SESSION_TIMEOUT, health);

@@ -11,12 +11,14 @@ import org.hatask.campaign.rig.Schedule;
 import org.hatask.campaign.rig.Setup;
 
 /**
- * @param setup what is under test
+ * The command-line options of a campaign.
+ *
+ * @param setup the cluster under test
  * @param length how long faults are injected
- * @param seed for the schedule of the faults and for what the nodes call
- * @param profile which faults
- * @param directory for logs; that of a run without findings is deleted
- * @param keep whether it stays all the same
+ * @param seed determines the fault schedule and the calls that the nodes make
+ * @param profile selects the kinds of faults
+ * @param directory receives the logs; deleted after a run without findings
+ * @param keep whether to keep the directory even without findings
  */
 record Options(Setup setup, Duration length, long seed, Schedule.Profile profile, Path directory, boolean keep) {
 
@@ -39,7 +41,7 @@ record Options(Setup setup, Duration length, long seed, Schedule.Profile profile
                 "none, no-lease or no-fence");
     }
 
-    /** @throws IllegalArgumentException with what to change */
+    /** @throws IllegalArgumentException if an option is invalid */
     static Options parse(String[] args) {
         Arguments given = new Arguments(args, NAMES);
         long seed = given.seed();
@@ -56,7 +58,7 @@ record Options(Setup setup, Duration length, long seed, Schedule.Profile profile
                 given.flag("keep"));
     }
 
-    /** What makes the same run. */
+    /** Returns the arguments that repeat this run. */
     String again() {
         return "--nodes=" + setup.nodes() + " --seconds=" + length.toSeconds() + " --seed=" + seed + " --profile="
                 + Arguments.written(profile) + " --election=" + Arguments.written(setup.election()) + " --ensemble="

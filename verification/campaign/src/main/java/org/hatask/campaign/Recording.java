@@ -14,7 +14,7 @@ import org.hatask.campaign.check.History;
 import org.hatask.campaign.check.ProcessLog;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what the processes wrote down. */
+/** Reads the event files of all processes into a {@link History}. */
 final class Recording {
 
     private static final String SUFFIX = ".events";

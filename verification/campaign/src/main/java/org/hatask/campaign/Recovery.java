@@ -8,7 +8,7 @@ import org.hatask.campaign.rig.Cluster;
 import org.hatask.campaign.rig.Timeline;
 import org.jspecify.annotations.Nullable;
 
-/** How long the cluster needs to become healthy once every process runs and every line is whole. */
+/** Measures how long the cluster needs to become healthy after all processes and routes have been restored. */
 final class Recovery {
 
     private final Cluster cluster;
@@ -19,7 +19,10 @@ final class Recovery {
         this.timeline = timeline;
     }
 
-    /** From the first moment at which every node answers, which a restarted JVM needs time for; null when it takes longer. */
+    /**
+     * Waits until the cluster is healthy, and returns the recovery time, or null after the timeout. The time is measured from
+     * the first moment at which every node responds, so that the startup of a restarted JVM does not count.
+     */
     @Nullable
     Duration await(Duration patience) {
         long end = System.nanoTime() + patience.toNanos();
@@ -28,12 +31,12 @@ final class Recovery {
         while (System.nanoTime() - end < 0) {
             List<String> complaints = cluster.complaints();
             long now = System.nanoTime();
-            if (allAnswer == 0 && complaints.stream().noneMatch(text -> text.endsWith("does not answer"))) {
+            if (allAnswer == 0 && complaints.stream().noneMatch(text -> text.endsWith("does not respond"))) {
                 allAnswer = now;
-                timeline.add("every node answers");
+                timeline.add("all nodes respond");
             }
             if (complaints.isEmpty()) {
-                timeline.add("full health");
+                timeline.add("cluster is healthy");
                 return Duration.ofNanos(now - allAnswer);
             }
             if (!complaints.equals(last)) {
@@ -42,7 +45,7 @@ final class Recovery {
             }
             pause();
         }
-        timeline.add("no full health: " + last);
+        timeline.add("cluster did not become healthy: " + last);
         return null;
     }
 

@@ -20,7 +20,7 @@ import org.hatask.campaign.check.History;
 import org.hatask.campaign.rig.Fault;
 import org.hatask.campaign.rig.Timeline;
 
-/** A table when all is well, else the findings and what happened around them. */
+/** Prints the result of a campaign: the findings with their timelines, if there are any, and a table of figures. */
 final class Report {
 
     private static final long BEFORE_NANOS = 20_000_000_000L;
@@ -64,15 +64,15 @@ final class Report {
             long broken = verdict.findings().stream()
                     .filter(finding -> finding.rule() == rule)
                     .count();
-            row(rule.promise(), broken == 0 ? "holds" : "BROKEN " + broken + " times");
+            row(rule.promise(), broken == 0 ? "holds" : "VIOLATED " + broken + " times");
         }
         if (skipped.containsKey(Fault.Kind.CLOCK)) {
-            out.println("\nNo clock jumped: there is no C compiler to make a shifted clock.");
+            out.println("\nClock faults were skipped. Install a C compiler (cc) to enable them.");
         }
         out.printf(
-                "%n%s; again with %s%n",
+                "%n%s; repeat with %s%n",
                 verdict.findings().isEmpty()
-                        ? "Nothing found"
+                        ? "No violations found"
                         : "FOUND " + verdict.findings().size(),
                 options.again());
     }
@@ -92,7 +92,7 @@ final class Report {
 
     private void printFindings(History history, List<Finding> findings) {
         long start = timeline.entries().get(0).nanos();
-        out.printf("%nFOUND %d broken promises:%n", findings.size());
+        out.printf("%nFOUND %d violations:%n", findings.size());
         findings.stream()
                 .limit(FINDINGS_SHOWN)
                 .forEach(finding ->
@@ -107,7 +107,7 @@ final class Report {
         return nanos == Long.MAX_VALUE ? "  at the end" : String.format(Locale.ROOT, "%9.3f s", (nanos - start) / 1e9);
     }
 
-    /** What the campaign did and what the nodes heard of the mastership, around the first finding of a rule. */
+    /** Prints the injected faults and the nodes' mastership events around the time of a finding. */
     private void printTimeline(History history, Finding finding, long start) {
         List<Timeline.Entry> done = timeline.entries();
         long at = Math.min(finding.nanos(), done.get(done.size() - 1).nanos());
@@ -117,7 +117,7 @@ final class Report {
                 .forEach(entry -> out.println(line(entry, start)));
     }
 
-    /** All of it, for those who look into a run. */
+    /** Writes the complete timeline to a file for later analysis. */
     void writeTimeline(History history, Path file) {
         long start = timeline.entries().get(0).nanos();
         try {

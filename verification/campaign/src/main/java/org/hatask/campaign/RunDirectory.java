@@ -5,18 +5,17 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.springframework.util.FileSystemUtils;
 
-/** Where the processes of a run leave what they write. */
+/** Names and deletes the directory that holds the logs and data of a run. */
 public final class RunDirectory {
 
     private RunDirectory() {}
 
-    /** One of its own for each run of a process. */
+    /** Returns a directory that is unique to this run and this process. */
     public static Path of(String run) {
         return Path.of(System.getProperty("campaign.directory", "target/campaign"))
                 .resolve(run + "-" + ProcessHandle.current().pid());
     }
 
-    /** When nobody needs to look into it. */
     public static void delete(Path directory) {
         try {
             FileSystemUtils.deleteRecursively(directory);

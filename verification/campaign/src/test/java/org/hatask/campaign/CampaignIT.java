@@ -22,8 +22,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Three minutes of faults, one for each cluster. Always the same schedule, so that a build that fails can be repeated, and one that
- * has nearly every kind of fault within a minute; {@code -Dcampaign.seed} gives another.
+ * Runs one minute of faults on each of three clusters. The fixed seed makes failures repeatable and produces nearly every kind
+ * of fault within a minute. {@code -Dcampaign.seed} selects another schedule.
  */
 @Proof
 class CampaignIT {
@@ -59,7 +59,7 @@ class CampaignIT {
         assertThat(run("--nodes=5", "--seconds=60").findings()).isEmpty();
     }
 
-    /** Together they have as many nodes as the large one has alone. */
+    /** These run concurrently, because together they have only as many nodes as the large cluster. */
     @Nested
     class SmallClusters {
 

@@ -26,14 +26,14 @@ import org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguratio
 import org.springframework.http.HttpMethod;
 import org.springframework.security.web.util.matcher.RequestMatcher;
 
-/** What tests of applications need of Spring Boot 3.5 that the other generation calls by another name. */
+/** Gives tests access to the Spring Boot 3.5 types that have different names in Spring Boot 4. */
 public final class Boot {
 
-    /** Property of an application that has no data source, although the class path of the tests has databases. */
+    /** Disables the data source, which the databases on the test class path would otherwise activate. */
     public static final String NO_DATABASE =
             "spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration";
 
-    /** A data source, its scripts and its transactions. */
+    /** Configures a data source, its initialization scripts and transactions. */
     public static final AutoConfigurations DATABASE = AutoConfigurations.of(
             DataSourceAutoConfiguration.class,
             DataSourceTransactionManagerAutoConfiguration.class,
@@ -69,10 +69,10 @@ public final class Boot {
     /** The actuator requires this bean whenever Spring MVC is on the class path. */
     public interface ServletPath extends DispatcherServletPath {}
 
-    /** Customises the registry of meters. */
+    /** Customizes the meter registry. */
     public interface MeterCustomizer extends MeterRegistryCustomizer<MeterRegistry> {}
 
-    /** Customises the registry of observations. */
+    /** Customizes the observation registry. */
     public interface ObservationCustomizer extends ObservationRegistryCustomizer<ObservationRegistry> {}
 
     public static RequestMatcher postsTo(String endpoint) {

@@ -6,13 +6,13 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.http.client.ReactorResourceFactory;
 
 /**
- * For applications of WebFlux in tests, where Tomcat is on the class path and would be taken. With threads of their own: those that
- * Netty servers of a process share otherwise end with the first of them.
+ * Runs a WebFlux application on Netty, although Tomcat is on the class path and would take precedence. Each server gets its own
+ * threads, because Netty's shared threads would stop with the first server.
  */
 @Configuration(proxyBeanMethods = false)
 public class OnNetty {
 
-    /** Property of an application that is to be of WebFlux. */
+    /** Makes an application use WebFlux. */
     public static final String REACTIVE = "spring.main.web-application-type=reactive";
 
     @Bean

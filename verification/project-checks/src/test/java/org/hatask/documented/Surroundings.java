@@ -6,10 +6,7 @@ import org.hatask.HaTasks;
 import org.hatask.spi.JdbcFence;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 
-/**
- * What the samples of the documentation find around them, beside all that the class path of these tests has: the types of an
- * application, and fields that say by their names what they are.
- */
+/** The base class of the compiled documentation samples. Provides the application types and fields that the samples refer to. */
 @SuppressWarnings("unused")
 public abstract class Surroundings {
 
@@ -63,7 +60,7 @@ public abstract class Surroundings {
         void confirm(Order order);
     }
 
-    // Libraries that are not on the class path of these tests, as far as samples go.
+    // Minimal declarations for libraries that are not on the class path of these tests.
 
     public @interface KafkaListener {
         String id();

@@ -32,7 +32,7 @@ class ShopController {
         return shop.pack(article);
     }
 
-    /** Returns the id of the task that will do it. */
+    /** Submits a delivery and returns the task id. */
     @PostMapping("/deliveries/{article}")
     String deliver(@PathVariable String article, @RequestParam(defaultValue = "PT0S") Duration in) {
         return tasks.prepare("deliver", new Order(article, 1))

@@ -38,7 +38,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Entities with what Hibernate loads late are the same to a task on its caller's node, which is the master here, and on another. */
+/** A task receives the same lazily loaded Hibernate entities, whether the caller is on the same node (the master) or on another. */
 @Timeout(180)
 class EntitiesTravelTest {
 

@@ -34,7 +34,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
 
-/** A durable task that is submitted in a transaction of JPA is there when what JPA writes is there, and else is not. */
+/** A durable task that is submitted in a JPA transaction commits and rolls back together with that transaction. */
 @Timeout(120)
 class JpaTransactionTest {
 
@@ -149,7 +149,7 @@ class JpaTransactionTest {
                 .containsExactly(TaskState.SUCCEEDED));
     }
 
-    /** Those of this test: others of the process have the same application. */
+    /** Returns only this test's trades, because other tests in this JVM use the same application. */
     private static List<String> confirmed() {
         return CONFIRMED.stream().filter(trade -> trade.startsWith("t")).toList();
     }

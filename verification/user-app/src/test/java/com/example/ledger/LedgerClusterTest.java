@@ -15,7 +15,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
-/** The nodes of a test share the database that Spring Boot makes in memory, and it outlives who has made it. */
+/** The nodes of a test share Spring Boot's in-memory database, which outlives the node that created the database. */
 @HaClusterTest(
         nodes = 2,
         classes = JpaTransactionTest.Application.class,
@@ -24,7 +24,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 @Timeout(120)
 class LedgerClusterTest {
 
-    /** As libraries do that trace statements. */
+    /** Wraps the data source, as libraries that trace SQL statements do. */
     static class WrapsThePool implements BeanPostProcessor {
 
         @Override

@@ -27,20 +27,20 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** A scheduled job moves over from ShedLock in two rolling upgrades, as docs/migrating-from-shedlock.md says. */
+/** Migrates a scheduled job from ShedLock in two rolling upgrades, as docs/migrating-from-shedlock.md describes. */
 @Timeout(600)
 @Tag("proof")
 class ShedLockMigrationIT {
 
     private static final int SECONDS = 10;
 
-    /** Half the time to the next tick: a machine may stand still for so long, and a tick is neither lost nor doubled. */
+    /** Half the interval between ticks. The machine may stall for this long without a tick being lost or duplicated. */
     private static final String LOCKED = "5s";
 
-    /** How often the job ran at each tick, on whatever node. */
+    /** The number of runs per tick, across all nodes. */
     private static final Map<Long, Integer> runs = new ConcurrentSkipListMap<>();
 
-    /** All nodes are in this process, so one is enough for them. */
+    /** All nodes run in this JVM, so they can share an in-memory lock provider. */
     private static final LockProvider LOCKS = new InMemoryLockProvider();
 
     static class WithLock {
@@ -162,7 +162,7 @@ class ShedLockMigrationIT {
         await().atMost(Duration.ofSeconds(60)).until(() -> runs.size() >= before + more);
     }
 
-    /** The two are coordinated by their database. */
+    /** Starts a node that uses the shared database for coordination. */
     private static ConfigurableApplicationContext node(Class<?> application, String id, String... arguments) {
         return new SpringApplicationBuilder(application)
                 .properties(

@@ -8,7 +8,7 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** As a team would test that no order gets lost. */
+/** Shows how an application's own test would check that no order is lost. */
 @HaClusterTest
 @Timeout(120)
 class ShopClusterTest {

@@ -9,14 +9,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.support.process.JavaProcess;
 
-/** The application as a process of its own, started from a class path as an IDE does. */
+/** Runs the application in a separate process from a class path, as an IDE does. */
 final class ShopProcess implements AutoCloseable {
 
     private final JavaProcess process;
 
     /**
-     * @param libraries which of the jars of these tests it has
-     * @param options of the JVM
+     * @param libraries selects jars from the test class path by file name
+     * @param options the JVM options
      */
     ShopProcess(Path classes, Predicate<String> libraries, Path log, List<String> options, String... properties) {
         String jars = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -33,7 +33,7 @@ final class ShopProcess implements AutoCloseable {
                 .start();
     }
 
-    /** The application has none; other tests do. */
+    /** Identifies database libraries, which only other tests need. */
     private static boolean isOfDatabases(String jar) {
         return Stream.of("spring-jdbc-", "hibernate-core-", "h2-").anyMatch(jar::startsWith);
     }

@@ -35,7 +35,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.FileSystemUtils;
 
-/** The application in other ways than from its jar, each time beside a node of this process that is never master. */
+/** Runs the application with AOT processing and with DevTools. A second node in this JVM makes the calls and is never master. */
 @Timeout(180)
 @Tag("proof")
 class ShopProcessesIT {
@@ -93,7 +93,7 @@ class ShopProcessesIT {
         assertThat(hints).contains("\"order\"", "\"pack\"", "\"article\"", "\"pieces\"");
     }
 
-    /** Of the classes that are used by name; Spring 6 and 7 write them into files of other names. */
+    /** Returns the reflection hints. Spring 6 and 7 use different file names. */
     private static String hints() throws IOException {
         try (Stream<Path> files = Files.walk(CLASSES.resolve("META-INF/native-image"))) {
             Path file = files.filter(
@@ -153,7 +153,7 @@ class ShopProcessesIT {
                 .findFirst();
     }
 
-    /** How many threads the node has of each kind that the engine, ZooKeeper's client and the web server start, but for those of requests. */
+    /** Counts by name pattern the threads of the engine, the ZooKeeper client and the web server, excluding request threads. */
     private static Map<String, Long> threads(int port) throws IOException {
         URL endpoint =
                 URI.create("http://localhost:" + port + "/actuator/threaddump").toURL();

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** The starter with the versions that an application gets: on 3.5 from our BOM and Spring Cloud's, on 4.2 from the starter alone. */
+/**
+ * Tests the starter with the dependency versions that an application gets. On Spring Boot 3.5 these come from our BOM and
+ * Spring Cloud's BOM, and on 4.2 from the starter alone.
+ */
 @Timeout(120)
 class ShopTest {
 

@@ -6,7 +6,7 @@ import org.hatask.HaTask;
 import org.hatask.Role;
 import reactor.core.publisher.Mono;
 
-/** Tasks that say where they are executed. */
+/** Tasks that return the id of the executing node. */
 class Desk {
 
     static final String WAITS = "a call waits here";
@@ -22,7 +22,7 @@ class Desk {
         return here(argument);
     }
 
-    /** What blocks is only found out when the task is subscribed to. */
+    /** Blocks only after subscription, and returns the name of the thread that blocked. */
     @HaTask
     public Mono<String> mono(String argument) {
         return Mono.fromCallable(() -> CompletableFuture.supplyAsync(() -> here(argument))

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One cluster of processes, each of another kind: so each calls each, over whatever client, server and Spring Boot the two have. */
+/** Runs one cluster with a node for each web server and Spring Boot version, so that every client calls every server. */
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("proof")
@@ -134,9 +134,7 @@ class EveryServerTest {
         zooKeeper.close();
     }
 
-    /**
-     * What is answered until all that is expected has been. Round robin needs a few calls more than there are nodes.
-     */
+    /** Repeats a command until all expected responses have occurred. Round robin may need more calls than there are nodes. */
     private static Set<String> answers(NodeProcess caller, String order, List<String> expected) throws Exception {
         Set<String> answers = new TreeSet<>();
         for (long begin = System.nanoTime();
@@ -164,7 +162,7 @@ class EveryServerTest {
         assertThat(EXECUTORS).contains(nodes.get(caller).order("master").replace(" got 0", ""));
     }
 
-    /** And nowhere on an event loop, not even where the caller's own node executes it. */
+    /** A task never runs on an event loop, even on the caller's own node. */
     @ParameterizedTest
     @EnumSource
     @Order(2)
@@ -241,7 +239,7 @@ class EveryServerTest {
             assertThat(answer).as("%s", request).doesNotContain(" 429 ", " 500 ");
         }
         assertThat(answer)
-                .as("the last one, which lacks nothing but a greeting")
+                .as("the last request, which lacks only the handshake header")
                 .startsWith("HTTP/1.1 403");
 
         String executed = kind.id() + " got 1";
@@ -276,7 +274,7 @@ class EveryServerTest {
         assertThat(caller.order("where")).contains("NoNodeAvailableException");
     }
 
-    /** How many have arrived at each server. */
+    /** Returns the number of waiting calls on each server. */
     private static IntStream waitingCalls() {
         return SERVERS.stream()
                 .mapToInt(kind -> Collections.frequency(nodes.get(kind).log(), Desk.WAITS));

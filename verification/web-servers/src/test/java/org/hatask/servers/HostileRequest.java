@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import javax.net.ssl.SSLContext;
 
-/** What no honest client sends to the door of links. */
+/** Malformed or unauthenticated requests to the link endpoint. */
 enum HostileRequest {
     NO_UPGRADE("GET", "HTTP/1.1", ""),
     ANOTHER_METHOD("POST", "HTTP/1.1", Names.UPGRADE + "Content-Length: 5\r\n", "68656c6c6f"),
@@ -44,17 +44,17 @@ enum HostileRequest {
         this(method, version, headers, "");
     }
 
-    /** @param rest what follows the head, as hexadecimal digits */
+    /** @param rest the bytes after the headers, as hexadecimal digits */
     HostileRequest(String method, String version, String headers, String rest) {
         this.head = method + " /ha/link " + version + "\r\n" + headers + "\r\n";
         this.rest = HexFormat.of().parseHex(rest);
     }
 
     /**
-     * Sends it, waits a moment for whatever is answered, and breaks the connection. Each comes from an address of its own, as the log
-     * has no more than one line a second for one.
+     * Sends the request, waits briefly for a response, and resets the connection. Each request uses a different source address,
+     * because the node logs at most one line per second and address.
      *
-     * @return the first line of the answer, empty without one
+     * @return the first line of the response, or an empty string
      */
     String send(URI node, SSLContext tls) throws IOException {
         String answer = "";
@@ -63,7 +63,7 @@ enum HostileRequest {
                     new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 4, (byte) (ordinal() + 1)}), 0));
             plain.connect(new InetSocketAddress(node.getHost(), node.getPort()));
             plain.setSoTimeout(PATIENCE_MILLIS);
-            // It ends with a reset.
+            // Makes the close send a reset.
             plain.setSoLinger(true, 0);
             Socket socket = node.getScheme().equals("https")
                     ? tls.getSocketFactory().createSocket(plain, node.getHost(), node.getPort(), false)
@@ -74,12 +74,12 @@ enum HostileRequest {
             answer = head(socket.getInputStream()).lines().findFirst().orElse("");
             plain.setSoTimeout(100);
             socket.getOutputStream().write(rest);
-            // The first byte of a close frame, or the end.
+            // Reads the first byte of a close frame, or the end of the stream.
             socket.getInputStream().read();
         } catch (SocketTimeoutException e) {
-            // It waits for more.
+            // The node is waiting for more data.
         } catch (IOException e) {
-            // The node has ended the connection, as it may at any time.
+            // The node may close the connection at any time.
         }
         return answer;
     }

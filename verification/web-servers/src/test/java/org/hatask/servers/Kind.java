@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Where an application runs: on Spring Boot 3.5, or on 4 where the name says so. */
+/** The web server of a node. Names that end in 4 use Spring Boot 4; the others use Spring Boot 3.5. */
 enum Kind {
     TOMCAT("jetty.*|" + Names.UNDERTOW + "|" + Names.JAKARTA + "|" + Names.REACTIVE),
     JETTY("tomcat-embed-(core|websocket).*|" + Names.UNDERTOW + "|" + Names.REACTIVE),
@@ -22,7 +22,7 @@ enum Kind {
     NETTY4(Names.SERVLETS4),
     NOTHING4(Names.SERVLETS4 + "|" + Names.REACTIVE4 + "|spring-boot-web-server.*");
 
-    /** Names of jars. */
+    /** Patterns for the names of jars. */
     private static final class Names {
         static final String UNDERTOW = "undertow.*|xnio.*|jboss.*|wildfly.*";
         static final String JAKARTA = "jakarta\\.(servlet|websocket).*";
@@ -42,7 +42,7 @@ enum Kind {
         return name().endsWith("4");
     }
 
-    /** Whether this test first lets it speak TLS: half of them, so that each client meets servers with and without. */
+    /** Returns whether this kind starts with TLS. The mix lets every client connect to servers with and without TLS. */
     boolean isSecure() {
         return this == TOMCAT || this == NETTY || this == JETTY4;
     }
@@ -51,12 +51,12 @@ enum Kind {
         return this != NOTHING && this != NOTHING4;
     }
 
-    /** The node of this kind. */
+    /** Returns the id of the node of this kind. */
     String id() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** What is there for its generation, without what an application of this kind has not. */
+    /** Returns the class path of the Spring Boot version, without the jars of other web servers. */
     String classPath() {
         String all = System.getProperty("java.class.path");
         return Arrays.stream((isOnSpringBoot4() ? springBoot4() : all).split(File.pathSeparator))

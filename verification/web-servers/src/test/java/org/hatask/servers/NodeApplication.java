@@ -18,8 +18,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * A node whose orders come in over its standard input, one a line, since not every kind has a web server. Each is answered by a
- * line that begins with {@link #ANSWER}. It ends with its input, and so with the test.
+ * A node that reads one command per line from standard input, because some nodes have no web server. Each response line starts
+ * with {@link #ANSWER}. The node exits at the end of its input, and therefore when the test exits.
  */
 @SpringBootConfiguration
 @EnableAutoConfiguration
@@ -58,7 +58,7 @@ class NodeApplication {
                                 + cluster.master().map(HaNode::id).orElse("none"));
     }
 
-    /** A call that does not end while its node lives, and tells of its death. */
+    /** Starts a call that finishes only when the executing node dies, and then prints the outcome. */
     private static String waitSomewhere(Desk desk) {
         desk.forEver().whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
         return "called";

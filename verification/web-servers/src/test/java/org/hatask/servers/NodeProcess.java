@@ -16,15 +16,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.hatask.support.process.JavaProcess;
 
-/** A node as a process of its own. */
+/** Runs a {@link NodeApplication} in a separate process. */
 final class NodeProcess implements AutoCloseable {
 
-    /** The cluster's, for all nodes that this process starts. */
+    /** The security key of all nodes that this JVM starts. */
     static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
     private static final long PATIENCE_SECONDS = 180;
 
-    /** All kinds start at once, on as few processors as there are. */
+    /** Generous, because all nodes start at once on a machine that may have few CPUs. */
     private static final long START_SECONDS = 300;
 
     private final Kind kind;
@@ -35,9 +35,9 @@ final class NodeProcess implements AutoCloseable {
     private final List<String> log = new CopyOnWriteArrayList<>();
 
     /**
-     * @param secure whether its server speaks TLS
-     * @param keyStore with key and certificate of all nodes
-     * @param trustStore with the certificate
+     * @param secure whether the web server uses TLS
+     * @param keyStore contains the key and certificate that all nodes share
+     * @param trustStore contains the certificate
      */
     NodeProcess(Kind kind, boolean secure, String zooKeeper, Path keyStore, Path trustStore) throws IOException {
         this.kind = kind;
@@ -55,9 +55,9 @@ final class NodeProcess implements AutoCloseable {
                         "--ha.node.id=" + kind.id(),
                         "--ha.security.key=" + KEY,
                         "--ha.console.enabled=true",
-                        // Else a node whose code is cold may get no calls for half a minute.
+                        // Otherwise a node that has not warmed up may get no calls for half a minute.
                         "--ha.failure-detection.slow-after=30s",
-                        // How long a call waits for somebody where nobody is left, which is waited for once.
+                        // One test waits this long for a call to fail when no node is left.
                         "--ha.election.wait=7s",
                         "--ha.zookeeper.connect-string=" + zooKeeper);
         if (secure) {
@@ -96,18 +96,18 @@ final class NodeProcess implements AutoCloseable {
         }
     }
 
-    /** Has the node carry out an order and returns what it says, or how that failed. */
+    /** Sends a command to the node, and returns the result or the text of the exception. */
     synchronized String order(String order) throws IOException, InterruptedException {
         orders.write(order + "\n");
         orders.flush();
         String answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (answer == null) {
-            throw new AssertionError(kind + " does not answer to '" + order + "'\n" + String.join("\n", log));
+            throw new AssertionError(kind + " did not respond to '" + order + "'\n" + String.join("\n", log));
         }
         return answer;
     }
 
-    /** How calls ended that nobody waited for. */
+    /** Returns the outcomes of the asynchronous calls that have finished. */
     List<String> ended() {
         return ended;
     }

@@ -14,7 +14,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
-/** An application with another server that forgot to exclude Tomcat: the class path of this test has all of them. */
+/** Tests an application that adds another web server without excluding Tomcat. This test's class path contains all servers. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("proof")

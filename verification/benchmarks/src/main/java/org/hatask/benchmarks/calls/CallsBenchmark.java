@@ -7,7 +7,7 @@ import java.util.Locale;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
 
-/** Remote calls per second, how long one takes, and what it costs in processor time. */
+/** Measures the throughput, latency and CPU time of remote calls. */
 public final class CallsBenchmark {
 
     private static final String OURS = Contenders.HA_TASK.title();
@@ -58,7 +58,7 @@ public final class CallsBenchmark {
     private void run() throws Exception {
         System.out.printf(
                 Locale.ROOT,
-                "%d processors, load %.1f. %d rounds, %d ms for each figure.%n",
+                "%d processors, load %.1f. %d rounds, %d ms per measurement.%n",
                 Runtime.getRuntime().availableProcessors(),
                 load(),
                 options.rounds(),
@@ -96,7 +96,8 @@ public final class CallsBenchmark {
         String name = team.contender().title();
         System.out.printf(
                 Locale.ROOT,
-                "  %5d bytes, %2d callers, %-11s %6.0f/s, p50 %6.0f µs, p99 %6.0f µs, processor %4.0f µs here, %4.0f µs there%n",
+                "  %5d bytes, %2d callers, %-11s %6.0f/s, p50 %6.0f µs, p99 %6.0f µs, CPU %4.0f µs on the "
+                        + "caller, %4.0f µs on the servers%n",
                 bytes,
                 callers,
                 name,
@@ -127,10 +128,11 @@ public final class CallsBenchmark {
         List<String> others = all.stream().filter(name -> !name.equals(OURS)).toList();
         List<String> columns = columns();
         Rounds.print("calls/s", "%.0f", all, columns, perSecond::median);
-        Rounds.print(OURS + ", times", "%.2f", others, columns, (name, column) -> perSecond.ratio(OURS, name, column));
+        Rounds.print(
+                OURS + ", relative to", "%.2f", others, columns, (name, column) -> perSecond.ratio(OURS, name, column));
         Rounds.print("p50, µs", "%.0f", all, columns, p50::median);
         Rounds.print("p99, µs", "%.0f", all, columns, p99::median);
-        Rounds.print("processor, µs a call", "%.0f", all, columns, cpu::median);
+        Rounds.print("CPU, µs per call", "%.0f", all, columns, cpu::median);
         System.out.println();
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import org.hatask.benchmarks.Benchmarks;
 import org.hatask.support.process.JavaProcess;
 
-/** Another process of this benchmark, which is told something by lines and answers so. */
+/** A child process of a benchmark. Commands and responses are lines on its standard input and output. */
 public final class Child implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -32,7 +32,8 @@ public final class Child implements AutoCloseable {
     }
 
     /**
-     * @param arguments as {@link Benchmarks} takes them; what is run must answer by {@link Member#say} and end with its input
+     * @param arguments passed to {@link Benchmarks}; the command must respond with {@link Member#say} and exit at the end of
+     * its input
      */
     public static Child start(List<String> javaOptions, String... arguments) throws IOException {
         return start(System.getProperty("java.class.path"), javaOptions, arguments);
@@ -47,7 +48,7 @@ public final class Child implements AutoCloseable {
                 .start());
     }
 
-    /** Waits until it is ready. */
+    /** Waits until the process is ready. */
     public void await() throws IOException {
         answer();
     }
@@ -67,11 +68,11 @@ public final class Child implements AutoCloseable {
                 return line.substring(Member.MARK.length());
             }
         }
-        throw new IllegalStateException("Process " + process.pid() + " has ended: "
+        throw new IllegalStateException("Process " + process.pid() + " has exited: "
                 + process.process().info().commandLine().orElse(""));
     }
 
-    /** Processor time since it started. */
+    /** Returns the CPU time since the start of the process. */
     public Duration cpu() {
         return process.process().info().totalCpuDuration().orElse(Duration.ZERO);
     }
@@ -94,7 +95,7 @@ public final class Child implements AutoCloseable {
     public void close() throws Exception {
         to.close();
         if (!process.waitFor(PATIENCE)) {
-            System.err.println("Process " + process.pid() + " does not end by itself");
+            System.err.println("Process " + process.pid() + " did not exit in time and is killed");
             process.kill();
         }
     }

@@ -1,41 +1,41 @@
 package org.hatask.benchmarks.calls;
 
-/** A way to have a method executed in one of several other processes, each in turn. */
+/** A library or technique that executes a method on several remote processes in turn. */
 interface Contender {
 
-    /** Starts a process that executes; it does so until it is closed. */
+    /** Starts the server side in this process. The server runs until it is closed. */
     AutoCloseable serve(Place place) throws Exception;
 
-    /** Starts the process that calls, when all others are there. */
+    /** Starts the calling side in this process. All servers must be running. */
     Caller call(Place place) throws Exception;
 
-    /** What calls; used by many threads. */
+    /** The calling side. Thread-safe. */
     interface Caller extends AutoCloseable {
         String work(String text, int number) throws Exception;
 
-        /** Has something executed that takes long, as a task of its own where the contender knows such. Otherwise the same. */
+        /** Makes a long call. A contender that can isolate long calls overrides this method to use a separate task or executor. */
         default String rest(int millis) throws Exception {
             return work("", -millis);
         }
 
-        /** Asks the master who it is: the index of its {@link Place}. */
+        /** Calls the master and returns the index of the master's {@link Place}. */
         default int master() throws Exception {
             throw new UnsupportedOperationException("This contender has no master");
         }
     }
 
-    /** What is executed. */
+    /** The method that the servers execute. A negative number makes the call sleep for that many milliseconds. */
     static String answer(String text, int number) {
         return number < 0 ? rest(-number) : text + number;
     }
 
-    /** Rests and tells when it began, by the clock that all processes of a machine share: that of {@code nanoTime} on Linux. */
+    /** Sleeps, and returns the start time. On Linux, {@code nanoTime} is comparable between the processes of one machine. */
     static String rest(int millis) {
         long began = System.nanoTime();
         try {
             Thread.sleep(millis);
         } catch (InterruptedException e) {
-            throw new IllegalStateException("The rest was interrupted", e);
+            throw new IllegalStateException("The long call was interrupted", e);
         }
         return "" + began;
     }

@@ -7,17 +7,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Who is measured, by the name of the option, in the order of the table. */
+/** The measured contenders with their option names, in the order of the result table. */
 enum Contenders {
     HA_TASK("ha-task", "HA Task", HaTaskCalls::new),
-    /** An earlier state of this project: {@code BENCHMARKS_BEFORE} is a clone of it in which {@code verification/benchmarks/run} has run. */
+    /**
+     * An earlier version of this project. {@code BENCHMARKS_BEFORE} names a clone in which {@code verification/benchmarks/run}
+     * has run.
+     */
     BEFORE("before", "HA Task before", HaTaskCalls::new) {
         @Override
         String classPath() {
             String clone = System.getenv("BENCHMARKS_BEFORE");
             if (clone == null) {
                 throw new IllegalArgumentException(
-                        "Set BENCHMARKS_BEFORE to a clone of an earlier state in which verification/benchmarks/run has run.");
+                        "Set BENCHMARKS_BEFORE to a clone of an earlier version in which verification/benchmarks/run has run.");
             }
             Path classes = Path.of(super.classPath()).toAbsolutePath().resolve("../../classes");
             return classes + File.pathSeparator + Path.of(clone, "verification/benchmarks/target/run/lib/*");
@@ -61,7 +64,7 @@ enum Contenders {
         return title;
     }
 
-    /** Of its processes. */
+    /** Returns the class path of the contender's processes. */
     String classPath() {
         return System.getProperty("java.class.path");
     }
@@ -70,7 +73,7 @@ enum Contenders {
         return maker.get();
     }
 
-    /** Of each of its processes; the same for all but for what one of them cannot do without. */
+    /** Returns the JVM options. All contenders use the same, except for options that a library requires. */
     List<String> javaOptions() {
         return javaOptions;
     }

@@ -8,10 +8,10 @@ import org.apache.dubbo.config.RegistryConfig;
 import org.apache.dubbo.config.ServiceConfig;
 import org.apache.dubbo.config.bootstrap.DubboBootstrap;
 
-/** Dubbo's own protocol with its defaults, without a registry: the servers' addresses are given. */
+/** Uses Dubbo's own protocol with default settings, and fixed server addresses instead of a registry. */
 final class DubboCalls implements Contender {
 
-    /** What is called; public, as Dubbo makes a class of its own for it. */
+    /** The remote interface. Must be public, because Dubbo generates a proxy class. */
     public interface Desk {
         String work(String text, int number);
     }

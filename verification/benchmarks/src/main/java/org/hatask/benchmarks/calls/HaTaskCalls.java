@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** Calls of an annotated method of a bean, with everything on that a user has. The caller itself takes no tasks. */
+/** Calls a {@code @HaTask} method with all default features enabled. The calling node accepts no tasks. */
 final class HaTaskCalls implements Contender {
 
     /** The system property with the address of a database that coordinates instead of ZooKeeper. */

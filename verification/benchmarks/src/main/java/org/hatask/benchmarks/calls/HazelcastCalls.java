@@ -18,12 +18,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Hazelcast's executor, each member in turn; the caller is a lite member. The task has its fastest kind of serialisation. What
- * takes long has an executor of its own, as its documentation advises.
+ * Uses Hazelcast's executor round robin from a lite member, with Hazelcast's fastest serialization. Long calls use a separate
+ * executor, as Hazelcast's documentation recommends.
  */
 final class HazelcastCalls implements Contender {
 
-    /** As its documentation asks for. */
+    /** The JVM options that Hazelcast's documentation requires. */
     static final List<String> JAVA_OPTIONS = List.of(
             "--add-modules=java.se",
             "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
@@ -32,7 +32,7 @@ final class HazelcastCalls implements Contender {
             "--add-opens=java.management/sun.management=ALL-UNNAMED",
             "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
 
-    /** A task as it travels. */
+    /** The task that is serialized and sent to a member. */
     public static final class Work implements Callable<String>, IdentifiedDataSerializable {
 
         static final int FACTORY = 1;

@@ -11,10 +11,10 @@ import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
 import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 
-/** Ignite's compute grid, whose servers take their turns by default; the caller is a client. */
+/** Uses Ignite's compute grid from a client node. Ignite balances round robin by default. */
 final class IgniteCalls implements Contender {
 
-    /** As its documentation asks for. */
+    /** The JVM options that Ignite's documentation requires. */
     static final List<String> JAVA_OPTIONS = Stream.of(
                     "jdk.internal.access",
                     "jdk.internal.misc",

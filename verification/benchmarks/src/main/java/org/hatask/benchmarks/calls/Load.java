@@ -11,15 +11,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.HdrHistogram.Histogram;
 
-/** Calls of several threads, each of which makes its next call when the last one has been answered. */
+/** Generates load from several threads. Each thread makes its next call after the previous call has returned. */
 final class Load implements AutoCloseable {
 
     private static final Duration LONGEST = Duration.ofMinutes(10);
 
-    /** Of short calls at a steady pace. */
+    /** The number of threads that make short calls at a fixed rate. */
     private static final int PACED_CALLERS = 8;
 
-    /** Before short calls are measured, so that what is beside them has begun. */
+    /** The time for the background load to start before short calls are measured. */
     private static final int LEAD_MILLIS = 500;
 
     private final Contender.Caller caller;
@@ -34,10 +34,12 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * @param calls that were answered
-     * @param p50Nanos median time of a call
-     * @param p99Nanos time of a call that one in a hundred exceeds
-     * @param p999Nanos the same for one in a thousand
+     * The result of one measurement.
+     *
+     * @param calls the number of completed calls
+     * @param p50Nanos the median latency
+     * @param p99Nanos the 99th percentile of the latency
+     * @param p999Nanos the 99.9th percentile of the latency
      */
     record Measured(long calls, double perSecond, long p50Nanos, long p99Nanos, long p999Nanos) {
 
@@ -66,7 +68,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** A failed or a wrong answer ends it. */
+    /** Measures calls at the maximum rate. Fails if a call fails or returns a wrong result. */
     Measured run(int callers, int bytes, int millis) throws Exception {
         String text = "x".repeat(bytes);
         long start = System.nanoTime();
@@ -91,7 +93,7 @@ final class Load implements AutoCloseable {
             String answer = caller.work(text, number);
             long after = System.nanoTime();
             if (!expected.equals(answer)) {
-                throw new IllegalStateException("A wrong answer");
+                throw new IllegalStateException("A call returned a wrong result");
             }
             times.recordValue(after - before);
             before = after;
@@ -100,14 +102,14 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * Short calls at a steady pace, and what is beside them.
+     * A workload of short calls at a fixed rate, with long and large calls in the background.
      *
-     * @param millis how long short calls are measured
-     * @param perSecond short calls, of {@link #PACED_CALLERS} callers
-     * @param resting callers whose calls take long
-     * @param restMillis how long
-     * @param largePerSecond large calls, of one caller
-     * @param largeBytes of their text, there and back
+     * @param millis how long the short calls are measured
+     * @param perSecond the total rate of short calls from {@link #PACED_CALLERS} threads
+     * @param resting the number of threads that make long calls
+     * @param restMillis the duration of a long call
+     * @param largePerSecond the rate of large calls, from one thread
+     * @param largeBytes the size of the argument and of the result of a large call
      */
     record Mix(int millis, int perSecond, int resting, int restMillis, int largePerSecond, int largeBytes) {
 
@@ -122,7 +124,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** How long the short calls took. A failed or a wrong answer ends it. */
+    /** Measures the latency of the short calls. Fails if a call fails or returns a wrong result. */
     Measured mixed(Mix mix) throws Exception {
         long start = System.nanoTime();
         long measured = start + LEAD_MILLIS * 1_000_000L;
@@ -142,7 +144,7 @@ final class Load implements AutoCloseable {
         List<Future<Histogram>> running = new ArrayList<>();
         for (int i = 0; i < PACED_CALLERS; i++) {
             int number = i;
-            // Each a little later than the one before.
+            // Stagger the threads.
             long first = measured + i * 1_000_000_000L / mix.perSecond();
             running.add(
                     threads.submit(() -> pace("short", number, first, (double) mix.perSecond() / PACED_CALLERS, end)));
@@ -157,7 +159,7 @@ final class Load implements AutoCloseable {
         return Measured.of(all, end - measured);
     }
 
-    /** A call that begins late as the one before took too long has taken longer by that. */
+    /** Makes calls at a fixed rate. If a slow call delays the next call, the delay counts as latency of the next call. */
     private Histogram pace(String text, int number, long first, double perSecond, long end) throws Exception {
         String expected = Contender.answer(text, number);
         long interval = (long) (1e9 / perSecond);
@@ -170,14 +172,14 @@ final class Load implements AutoCloseable {
             long before = late ? due : System.nanoTime();
             String answer = caller.work(text, number);
             if (!expected.equals(answer)) {
-                throw new IllegalStateException("A wrong answer");
+                throw new IllegalStateException("A call returned a wrong result");
             }
             times.recordValue(System.nanoTime() - before);
         }
         return times;
     }
 
-    /** Several calls that take long, of which each is made again until it has been answered. */
+    /** Makes concurrent long calls, retries each until it succeeds, and returns their start times. */
     String rest(int calls, int millis) throws Exception {
         List<Future<String>> running = new ArrayList<>();
         for (int i = 0; i < calls; i++) {
@@ -186,7 +188,7 @@ final class Load implements AutoCloseable {
                     try {
                         return caller.rest(millis);
                     } catch (Exception e) {
-                        // As its user would do.
+                        // Retry, as an application would.
                     }
                 }
             }));
@@ -198,7 +200,7 @@ final class Load implements AutoCloseable {
         return String.join(" ", began);
     }
 
-    /** Goes on when calls fail. */
+    /** Records when calls complete. Failed calls are counted and do not stop the measurement. */
     Timeline watch(int callers, int bytes, int millis) throws Exception {
         String text = "x".repeat(bytes);
         return watch(callers, millis, number -> isAnswered(text, number));
@@ -208,7 +210,7 @@ final class Load implements AutoCloseable {
         return watch(callers, millis, number -> master() >= 0);
     }
 
-    /** The index of the master, or less than 0 when it does not answer. */
+    /** Returns the index of the master, or -1 if the call fails. */
     int master() {
         try {
             return caller.master();
@@ -254,7 +256,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Made in one piece, as one that grows would measure its growing. */
+    /** Allocates the full range at once, because resizing would distort the measurement. */
     private static Histogram newHistogram() {
         return new Histogram(LONGEST.toNanos(), 2);
     }

@@ -6,12 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The main part of a process of a contender. It says when it is ready, then answers each line it reads with one of its own, and
- * ends when there are no more: also when whoever started it has died.
+ * The main loop of a contender's process. Reports readiness and then responds to each input line with one line. Exits at the
+ * end of the input, which includes the death of the parent process.
  */
 public final class Member {
 
-    /** Begins a line that is meant for whoever started the process; others may write there as well. */
+    /** Marks the lines for the parent process, because libraries also write to standard output. */
     static final String MARK = "@ ";
 
     private Member() {}
@@ -45,7 +45,7 @@ public final class Member {
                 return each.make();
             }
         }
-        throw new IllegalArgumentException("'" + option + "' is none of the contenders.");
+        throw new IllegalArgumentException("'" + option + "' is not a known contender.");
     }
 
     private static String answer(Load load, String... command) throws Exception {
@@ -58,11 +58,11 @@ public final class Member {
             case "master" -> "" + load.master();
             case "mixed" -> load.mixed(Load.Mix.of(numbers)).toString();
             case "rest" -> load.rest(numbers[0], numbers[1]);
-            default -> throw new IllegalArgumentException("'" + command[0] + "' is no command.");
+            default -> throw new IllegalArgumentException("'" + command[0] + "' is not a known command.");
         };
     }
 
-    /** Answers whoever started this process. */
+    /** Sends a response to the parent process. */
     public static void say(String line) {
         System.out.println(MARK + line);
     }

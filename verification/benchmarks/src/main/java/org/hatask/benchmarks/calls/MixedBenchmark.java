@@ -6,7 +6,7 @@ import java.util.Locale;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
 
-/** How long short calls take while others that take seconds are executed by the same servers, and large ones use the same connections. */
+/** Measures the latency of short calls while long calls occupy the same servers and large calls use the same connections. */
 public final class MixedBenchmark {
 
     private static final String ALONE = "alone";
@@ -99,7 +99,11 @@ public final class MixedBenchmark {
         Rounds.print("p99, µs", "%.0f", names, columns, p99::median);
         Rounds.print("p99.9, µs", "%.0f", names, columns, p999::median);
         Rounds.print(
-                "p99, times alone", "%.2f", names, columns, (name, column) -> p99.ratioOfColumns(name, column, ALONE));
+                "p99, relative to alone",
+                "%.2f",
+                names,
+                columns,
+                (name, column) -> p99.ratioOfColumns(name, column, ALONE));
         System.out.println();
     }
 }

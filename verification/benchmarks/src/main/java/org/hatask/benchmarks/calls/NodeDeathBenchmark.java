@@ -7,8 +7,8 @@ import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
 
 /**
- * What callers see when one of three servers is killed: how many calls fail, how long none ends, and when all is well again; and
- * when a task that takes long begins on another server.
+ * Kills one of three servers and measures the failed calls, the longest gap between completed calls, and the recovery time.
+ * Also measures how soon a long task restarts on another server.
  */
 public final class NodeDeathBenchmark {
 
@@ -16,9 +16,9 @@ public final class NodeDeathBenchmark {
     private static final String GAP = "longest gap, ms";
     private static final String SLOWEST = "slowest call, ms";
     private static final String BACK = "back above 80 %, ms";
-    private static final String MOVED = "task begins elsewhere, ms";
+    private static final String MOVED = "task restarts elsewhere, ms";
 
-    /** Before the death, and after it. */
+    /** How long calls run before the kill. */
     private static final int MILLIS = 3000;
 
     private static final int TASK_MILLIS = 5000;
@@ -84,7 +84,7 @@ public final class NodeDeathBenchmark {
         rounds.add(name, BACK, back);
     }
 
-    /** One on each of the servers that are left, before one of these is killed, too. */
+    /** Starts one long task on each remaining server, and then kills one of these servers. */
     private void measureTask(Team team) throws Exception {
         Child caller = team.caller();
         caller.tell("rest " + (Team.SERVERS - 1) + " " + TASK_MILLIS);
@@ -98,11 +98,14 @@ public final class NodeDeathBenchmark {
         String name = team.contender().title();
         if (after.length != 1) {
             System.out.printf(
-                    Locale.ROOT, "  %-11s %d tasks were on the server that died: no figure%n", name, after.length);
+                    Locale.ROOT,
+                    "  %-11s no result: %d tasks ran on the killed server instead of one%n",
+                    name,
+                    after.length);
             return;
         }
         double millis = (after[0] - killed) / 1e6;
-        System.out.printf(Locale.ROOT, "  %-11s its task begins elsewhere after %.0f ms%n", name, millis);
+        System.out.printf(Locale.ROOT, "  %-11s the task restarted on another server after %.0f ms%n", name, millis);
         rounds.add(name, MOVED, millis);
     }
 

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Where a process stands among those of its contender.
+ * The position of one process among the processes of a contender.
  *
- * @param index from 0; the last is the caller, all others serve
- * @param ports one for each process
- * @param zooKeeperPort of the server for whoever needs one
+ * @param index starts at 0; the last process is the caller, and all others are servers
+ * @param ports one port per process
+ * @param zooKeeperPort the port of the ZooKeeper server, for contenders that need one
  */
 record Place(int index, List<Integer> ports, int zooKeeperPort) {
 

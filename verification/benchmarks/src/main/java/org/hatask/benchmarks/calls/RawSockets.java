@@ -17,8 +17,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The yardstick: blocking sockets with nothing around. Every calling thread has a connection of its own to every server, which
- * has a thread for each; so nobody ever hands anything over.
+ * The baseline: plain blocking sockets. Every calling thread has its own connection to every server, and a server has one
+ * thread per connection. No work passes between threads.
  */
 final class RawSockets implements Contender {
 
@@ -45,7 +45,7 @@ final class RawSockets implements Contender {
             try {
                 work.run();
             } catch (EOFException | SocketException e) {
-                // The other end, or the whole process, is about to end.
+                // The peer or this process is shutting down.
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -13,7 +13,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
-/** What one would write by hand: a controller, and a {@code RestClient} that takes the servers in turn. */
+/** A hand-written alternative: a controller, and a {@code RestClient} that calls the servers round robin. */
 final class RestCalls implements Contender {
 
     record Order(String text, int number) {}

@@ -12,16 +12,16 @@ import org.hatask.benchmarks.Rounds;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
-/** The longest time in which no call of a {@code MASTER} task was answered when the master ended in one way or another. */
+/** Measures the longest gap between completed {@code MASTER} calls when the master is killed, frozen or stopped. */
 public final class TakeoverBenchmark {
 
-    /** Before the end of the master. */
+    /** How long calls run before the master fails. */
     private static final int LEAD_MILLIS = 1000;
 
     private enum End {
         KILLED("killed", 2000),
         FROZEN("frozen", 12_000),
-        STOPPED("stopped in order", 2000);
+        STOPPED("stopped gracefully", 2000);
 
         private final String title;
         private final int watchedMillis;
@@ -56,7 +56,8 @@ public final class TakeoverBenchmark {
                 .toList();
         arguments.nothingElse();
         if (databaseSession > 0 && contenders.size() > 1) {
-            throw new IllegalArgumentException("Contenders would meet in the database: name one with --only.");
+            throw new IllegalArgumentException(
+                    "Several contenders cannot share the coordination database. Select one with --only.");
         }
         try (PostgreSql server = databaseSession > 0 ? PostgreSql.start() : null) {
             if (server != null) {
@@ -100,7 +101,7 @@ public final class TakeoverBenchmark {
 
     private void measure(Team team, End end) throws Exception {
         Child caller = team.caller();
-        // The way of a call to the master is not new to an application either.
+        // Warm up the code path of calls to the master, as in a running application.
         caller.ask("watch-master " + callers + " " + LEAD_MILLIS);
         team.settle();
         int index = Integer.parseInt(caller.ask("master"));
@@ -126,7 +127,7 @@ public final class TakeoverBenchmark {
         } else {
             team.replace(index);
         }
-        // What has just been started is slow at first, and what was frozen has to find out.
+        // A restarted process needs to warm up, and a resumed process needs time to detect that it was deposed.
         team.warmUp(List.of(10), Integer.MAX_VALUE, 5);
     }
 }

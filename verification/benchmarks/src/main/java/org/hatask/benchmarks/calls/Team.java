@@ -11,7 +11,7 @@ import org.hatask.benchmarks.Benchmarks;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.FreePorts;
 
-/** The processes of one contender: servers, and a caller that is started after them. Its ZooKeeper is in this process. */
+/** The processes of one contender: the servers and one caller. The contender's ZooKeeper server runs in this process. */
 final class Team implements AutoCloseable {
 
     static final int SERVERS = 3;
@@ -28,9 +28,7 @@ final class Team implements AutoCloseable {
     private final List<String> javaOptions;
     private int left = SERVERS;
 
-    /**
-     * @param javaOptions of all its processes, beside those of the contender
-     */
+    /** @param javaOptions added to the contender's own options in all processes */
     Team(Contenders contender, List<String> javaOptions) throws Exception {
         this.contender = contender;
         this.javaOptions = javaOptions;
@@ -43,7 +41,7 @@ final class Team implements AutoCloseable {
         return contender;
     }
 
-    /** The first server alone, as the others look for it; the caller when all servers are there. */
+    /** Starts the first server alone, because the others discover the cluster through that server. Starts the caller last. */
     void start() throws IOException {
         start(1);
         start(SERVERS - 1);
@@ -70,14 +68,14 @@ final class Team implements AutoCloseable {
         return children.get(index);
     }
 
-    /** Another process in the place of one that has ended. */
+    /** Starts a new process to replace one that has exited. */
     void replace(int index) throws IOException {
         Child child = process(index);
         children.set(index, child);
         child.await();
     }
 
-    /** Processor time of the caller, and of the servers. */
+    /** The CPU time of the caller and of all servers. */
     record Cpu(Duration caller, Duration servers) {
 
         Cpu minus(Cpu before) {
@@ -90,7 +88,7 @@ final class Team implements AutoCloseable {
         return new Cpu(caller().cpu(), servers);
     }
 
-    /** While nobody else of the benchmark does anything, as compilers need the processors now. Ends with whichever is first. */
+    /** Makes calls until either limit is reached. Other contenders must be idle, because the JIT compilers need the CPU. */
     void warmUp(List<Integer> bytes, int enoughCalls, int enoughSeconds) throws IOException, InterruptedException {
         long start = System.nanoTime();
         long calls = 0;
@@ -106,7 +104,7 @@ final class Team implements AutoCloseable {
         System.out.printf(Locale.ROOT, "%s warmed up by %d calls, now %.0f/s%n", contender.title(), calls, perSecond);
     }
 
-    /** Waits while compilers work off what the last calls have given them: beside callers, two cores take minutes for that. */
+    /** Waits until the JIT compilers are idle. Under load, the compilation would take minutes on two cores. */
     void settle() throws InterruptedException {
         for (int i = 0; i < MAX_LOOKS; i++) {
             Cpu before = cpu();
@@ -126,7 +124,7 @@ final class Team implements AutoCloseable {
         return children.get(SERVERS);
     }
 
-    /** Kills the last server that is left, which no other one depends on more than on the rest. */
+    /** Kills the last remaining server, which has no special role for the others. */
     void killServer() {
         left--;
         children.get(left).kill();

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/** The teams that are measured side by side. */
+/** The process groups of the contenders that are measured in the same run. */
 final class Teams implements Iterable<Team>, AutoCloseable {
 
     private final List<Team> teams = new ArrayList<>();

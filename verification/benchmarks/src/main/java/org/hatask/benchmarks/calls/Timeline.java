@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How many calls ended in each millisecond. Written by many threads. */
+/** Counts the completed calls per millisecond. Thread-safe. */
 final class Timeline {
 
     private final long startNanos;
@@ -12,7 +12,7 @@ final class Timeline {
     private final AtomicLong failed;
     private final AtomicLong slowestNanos;
 
-    /** @param startNanos by the clock that all processes of a machine share: that of {@code System.nanoTime} on Linux */
+    /** @param startNanos from {@code System.nanoTime}, which on Linux is comparable between the processes of one machine */
     Timeline(long startNanos, int millis) {
         this(startNanos, new AtomicIntegerArray(millis), 0, 0);
     }
@@ -48,7 +48,7 @@ final class Timeline {
         return (int) ((nanos - startNanos) / 1_000_000);
     }
 
-    /** The longest time in which no call ended, in milliseconds, after the given time. */
+    /** Returns the longest period without a completed call after the given time, in milliseconds. */
     int longestGapAfter(long nanos) {
         int longest = 0;
         int gap = 0;
@@ -59,12 +59,12 @@ final class Timeline {
         return longest;
     }
 
-    /** Calls per millisecond in the last second. */
+    /** Returns the calls per millisecond during the last second. */
     double atTheEnd() {
         return average(ended.length() - 1000, 1000);
     }
 
-    /** Milliseconds after the given time until a tenth of a second begins that has this many calls per millisecond. */
+    /** Returns the milliseconds from the given time to the first window of 100 ms that reaches the given rate. */
     int millisUntil(double perMilli, long nanos) {
         int from = index(nanos);
         int window = 100;

@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** An application with a web server, and without what is on the class path for others. */
+/** Starts a web application without the auto-configurations for libraries that only other benchmarks use. */
 public final class WebApplication {
 
     private WebApplication() {}
@@ -17,7 +17,7 @@ public final class WebApplication {
         return start(configuration, place.port(), properties);
     }
 
-    /** @param port 0 for one that is free */
+    /** @param port 0 selects a free port */
     public static ConfigurableApplicationContext start(Class<?> configuration, int port, List<String> properties) {
         return new SpringApplicationBuilder(configuration)
                 .web(WebApplicationType.SERVLET)

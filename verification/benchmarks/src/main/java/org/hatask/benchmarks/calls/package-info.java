@@ -1,2 +1,2 @@
-/** Remote calls: what one costs, beside other ways to make it. */
+/** Measures remote calls with HA Task and with other libraries. */
 package org.hatask.benchmarks.calls;

@@ -2,20 +2,20 @@ package org.hatask.benchmarks.durable;
 
 import java.util.List;
 
-/** Something that keeps tasks and executes them, started and with nothing to do. */
+/** A library that stores and executes tasks. A new instance is started and has no tasks. */
 interface Contender extends AutoCloseable {
 
-    /** Executes nothing until {@link #resume}. */
+    /** Suspends execution until {@link #resume} is called. */
     void pause();
 
     void resume();
 
-    /** Returns when the task is as safe as the store can make it. */
+    /** Submits a task and waits until the store has persisted the task. */
     void submit(String argument);
 
-    /** All of them at once, where it can; otherwise not called. */
+    /** Submits tasks in one batch. Called only for contenders that support batches. */
     void submitAll(List<String> arguments);
 
-    /** Tasks whose end is not written yet. */
+    /** Returns the number of tasks whose completion is not stored yet. */
     long unfinished();
 }

@@ -12,12 +12,12 @@ import javax.sql.DataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * db-scheduler as its documentation has it for high throughput on PostgreSQL: lock-and-fetch, a new batch at one task for a
- * thread and up to four, and execution of what is submitted without waiting for the next poll.
+ * Runs db-scheduler with its recommended settings for high throughput on PostgreSQL: lock-and-fetch with one to four queued
+ * tasks per thread, and immediate execution of submitted tasks.
  */
 final class DbScheduler implements Contender {
 
-    /** The table and the indexes that its documentation asks for. */
+    /** The table and indexes from db-scheduler's documentation. */
     private static final String TABLE = """
             CREATE TABLE scheduled_tasks (
                 task_name            TEXT NOT NULL,

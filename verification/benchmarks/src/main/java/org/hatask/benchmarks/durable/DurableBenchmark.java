@@ -20,7 +20,7 @@ import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
 
-/** Durable tasks submitted and completed per second. */
+/** Measures how many durable tasks are submitted and completed per second. */
 public final class DurableBenchmark {
 
     private static final String SUBMITTED = "submitted/s";
@@ -33,7 +33,7 @@ public final class DurableBenchmark {
     private static final String ARGUMENT = "an order of a hundred shares, for one desk";
     private static final int IN_BULK = 100;
 
-    /** Rounds that do not count: with fewer, what is measured is how fast a library is compiled. */
+    /** The number of unmeasured rounds. With fewer, JIT compilation dominates the result. */
     private static final int WARM_UP = 2;
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -75,9 +75,9 @@ public final class DurableBenchmark {
     private void run() throws Exception {
         System.out.printf(
                 Locale.ROOT,
-                "PostgreSQL %s, fsync %s, synchronous_commit %s; a commit alone takes %.2f ms. %d processors, load %.1f.%n"
-                        + "%d rounds after %d to warm up, %d tasks a stage (ZooKeeper fewer), %d threads execute, %d submit,"
-                        + " a task takes %d ms.%n",
+                "PostgreSQL %s, fsync %s, synchronous_commit %s; a single commit takes %.2f ms. %d "
+                        + "processors, load %.1f.%n%d rounds after %d to warm up, %d tasks per stage (fewer with "
+                        + "ZooKeeper), %d threads execute, %d submit, a task takes %d ms.%n",
                 server.tell("version"),
                 server.tell("fsync"),
                 server.tell("synchronous_commit"),
@@ -95,7 +95,8 @@ public final class DurableBenchmark {
             measureAll(round > 0);
         }
         print();
-        System.out.printf(Locale.ROOT, "A commit alone takes %.2f ms now, load %.1f.%n", server.commitMillis(), load());
+        System.out.printf(
+                Locale.ROOT, "A single commit now takes %.2f ms, load %.1f.%n", server.commitMillis(), load());
     }
 
     private static double load() {
@@ -104,7 +105,7 @@ public final class DurableBenchmark {
 
     private void measureAll(boolean counts) throws Exception {
         int threads = options.threads();
-        // All of a stage fit into what a node may submit to ZooKeeper at once.
+        // Stay within the number of tasks that a node may submit to ZooKeeper at once.
         int few = Math.min(options.tasks(), 300);
         measure(counts, "jdbc", OURS, options.tasks(), true, pool -> HaTaskNode.inDatabase(pool, threads));
         measure(counts, "db-scheduler", "db-scheduler", options.tasks(), true, pool -> new DbScheduler(pool, threads));
@@ -113,7 +114,7 @@ public final class DurableBenchmark {
         measure(counts, "memory", "HA Task, memory", options.tasks(), false, pool -> HaTaskNode.inMemory(threads));
     }
 
-    /** Time of processors. */
+    /** The CPU time of this process and of the database. */
     private record Cpu(Duration here, Duration database) {
 
         Cpu minus(Cpu before) {
@@ -138,7 +139,7 @@ public final class DurableBenchmark {
         HikariDataSource pool = server.newDatabase(options.threads() + options.submitters());
         try (Contender contender = opening.open(pool)) {
             Stages stages = new Stages(contender, tasks);
-            // What is done for the first time is not what is asked for.
+            // Exclude one-time initialization from the measurement.
             stages.through(50);
             double submitted = stages.submitted();
             Cpu before = cpu();
@@ -148,7 +149,8 @@ public final class DurableBenchmark {
             OptionalDouble inBulk = bulk ? OptionalDouble.of(stages.inBulk()) : OptionalDouble.empty();
             System.out.printf(
                     Locale.ROOT,
-                    "  %-20s %6.0f submitted/s, %6.0f backlog/s (a task %4.0f µs here, %4.0f µs in the database), %6.0f through/s%n",
+                    "  %-20s %6.0f submitted/s, %6.0f backlog/s (CPU per task: %4.0f µs in the JVM, %4.0f µs in"
+                            + " the database), %6.0f through/s%n",
                     name,
                     submitted,
                     backlog,
@@ -166,7 +168,7 @@ public final class DurableBenchmark {
         }
     }
 
-    /** What is measured of one contender, in this order. */
+    /** The measurements of one contender, in the order in which they run. Each returns tasks per second. */
     private final class Stages {
 
         private final Contender contender;
@@ -177,21 +179,21 @@ public final class DurableBenchmark {
             this.tasks = tasks;
         }
 
-        /** Nothing is executed meanwhile. */
+        /** Measures submission while execution is paused. */
         double submitted() throws Exception {
             Work.reset();
             contender.pause();
             return submit(tasks, 1);
         }
 
-        /** Of what was submitted before: from the first call to the end of the last being written. */
+        /** Measures the execution of the submitted tasks, from the first start until the last completion is stored. */
         double backlog() throws Exception {
             contender.resume();
             awaitEnd(tasks);
             return perSecond(tasks, Work.firstNanos());
         }
 
-        /** From the first submission to the end of the last being written. */
+        /** Measures from the first submission until the last completion is stored. */
         double through(int some) throws Exception {
             Work.reset();
             long start = System.nanoTime();
@@ -228,7 +230,7 @@ public final class DurableBenchmark {
             while (Work.calls() < some || contender.unfinished() > 0) {
                 if (System.nanoTime() - end > 0) {
                     throw new IllegalStateException("Of " + some + " tasks, " + Work.calls() + " were executed in "
-                            + PATIENCE + " and " + contender.unfinished() + " have not ended.");
+                            + PATIENCE + " and " + contender.unfinished() + " have not finished.");
                 }
                 Thread.sleep(2);
             }
@@ -257,14 +259,14 @@ public final class DurableBenchmark {
         }
     }
 
-    /** As a table of Markdown, so that it can be kept. */
+    /** Prints the results as Markdown tables. */
     private void print() {
         System.out.println("\n| median | " + String.join(" | ", COLUMNS) + " |\n|---|---:|---:|---:|---:|");
         for (String name : rounds.subjects()) {
             System.out.println("| " + name + " | " + row(column -> text(rounds.median(name, column), "%.0f")) + " |");
         }
         System.out.println(
-                "\n| " + OURS + ", times | " + String.join(" | ", COLUMNS) + " |\n|---|---:|---:|---:|---:|");
+                "\n| " + OURS + ", relative to | " + String.join(" | ", COLUMNS) + " |\n|---|---:|---:|---:|---:|");
         for (String name : rounds.subjects()) {
             if (!name.equals(OURS)) {
                 System.out.println(

@@ -25,7 +25,7 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.stereotype.Component;
 import org.springframework.util.FileSystemUtils;
 
-/** A node of HA Task, alone in its cluster, with everything on that a user has. */
+/** Runs a single HA Task node with all default features enabled. */
 final class HaTaskNode implements Contender {
 
     @Configuration(proxyBeanMethods = false)
@@ -70,7 +70,7 @@ final class HaTaskNode implements Contender {
                 .properties(properties.toArray(String[]::new))
                 .initializers(starting -> {
                     if (dataSource != null) {
-                        // Its pool is closed by who made it.
+                        // The benchmark owns the pool, so the context must not close the pool.
                         ((GenericApplicationContext) starting)
                                 .registerBean(
                                         "dataSource",

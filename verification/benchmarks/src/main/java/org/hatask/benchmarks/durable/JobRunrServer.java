@@ -13,7 +13,7 @@ import org.jobrunr.server.configuration.DefaultBackgroundJobServerWorkerPolicy;
 import org.jobrunr.storage.sql.postgres.PostgresStorageProvider;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** JobRunr, which looks for jobs every five seconds at most, and whenever a third of its threads is idle. */
+/** Runs JobRunr, which polls for jobs every five seconds and whenever a third of its threads are idle. */
 final class JobRunrServer implements Contender {
 
     private final JdbcTemplate jdbc;

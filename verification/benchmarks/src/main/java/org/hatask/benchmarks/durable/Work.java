@@ -2,7 +2,7 @@ package org.hatask.benchmarks.durable;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What every task does, whoever calls it: next to nothing. */
+/** The body of every task in all contenders. Counts the call and optionally sleeps. */
 public final class Work {
 
     private static final AtomicInteger CALLS = new AtomicInteger();
@@ -11,7 +11,6 @@ public final class Work {
 
     private Work() {}
 
-    /** The task. */
     public static void call(String argument) {
         if (CALLS.getAndIncrement() == 0) {
             firstNanos = System.nanoTime();
@@ -41,7 +40,7 @@ public final class Work {
         return CALLS.get();
     }
 
-    /** When the first call since the reset was made. */
+    /** Returns the time of the first call since the last reset. */
     static long firstNanos() {
         return firstNanos;
     }

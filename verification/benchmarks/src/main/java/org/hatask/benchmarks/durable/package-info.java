@@ -1,2 +1,2 @@
-/** How many durable tasks a second, beside other libraries that keep tasks in a database. */
+/** Measures the throughput of durable tasks with HA Task and with other libraries that store tasks in a database. */
 package org.hatask.benchmarks.durable;

@@ -23,7 +23,7 @@ import org.hatask.benchmarks.calls.Child;
 import org.hatask.benchmarks.calls.Member;
 import org.hatask.support.TestZooKeeper;
 
-/** A ZooKeeper server in a process of its own, which tells by its own counters what it had to do. */
+/** A ZooKeeper server in a separate process that counts the requests it handles. */
 public final class CountingZooKeeper implements AutoCloseable {
 
     private static final int TICK_MILLIS = 2000;
@@ -55,20 +55,20 @@ public final class CountingZooKeeper implements AutoCloseable {
     }
 
     /**
-     * What it has done since it started, and what it holds now.
+     * The server's totals since its start, and its current numbers of watches and connections.
      *
-     * @param pings signs of life of the sessions
-     * @param reads all other requests that change nothing
-     * @param writes requests that go to the log, and in an ensemble to all servers; also beginnings and ends of sessions
+     * @param pings session heartbeats
+     * @param reads all other read-only requests
+     * @param writes requests that are logged and replicated, including the creation and closing of sessions
      * @param notifications watches that fired
-     * @param bytesSent to the clients
-     * @param watches that are set
-     * @param connections of clients
+     * @param bytesSent bytes sent to clients
+     * @param watches currently registered watches
+     * @param connections currently open client connections
      */
     record Counters(
             long pings, long reads, long writes, long notifications, long bytesSent, long watches, long connections) {
 
-        /** What was done since then; what it holds stays as it is now. */
+        /** Returns the increase of the totals since an earlier sample. Watches and connections keep their current values. */
         Counters since(Counters before) {
             return new Counters(
                     pings - before.pings,
@@ -93,7 +93,7 @@ public final class CountingZooKeeper implements AutoCloseable {
         }
     }
 
-    /** The main part of the process. */
+    /** Runs the main loop of the child process. */
     public static void serve() throws Exception {
         DefaultMetricsProvider metrics = new DefaultMetricsProvider();
         ServerMetrics.metricsProviderInitialized(metrics);
@@ -166,7 +166,7 @@ public final class CountingZooKeeper implements AutoCloseable {
             Number number = metrics.get(name);
             if (number == null) {
                 List<String> names = new ArrayList<>(metrics.keySet());
-                throw new IllegalStateException("The server does not count " + name + " but " + names);
+                throw new IllegalStateException("The server has no metric " + name + "; available metrics: " + names);
             }
             return number.longValue();
         }

@@ -15,15 +15,15 @@ import org.hatask.benchmarks.growth.CountingZooKeeper.Counters;
 import org.hatask.benchmarks.growth.Nodes.Size;
 
 /**
- * Clusters of several sizes, one after the other, each with a ZooKeeper server of its own. Most nodes are in one process; some
- * have one of their own, so that it can be killed when its node is the master.
+ * Measures clusters of several sizes, each with its own ZooKeeper server. Most nodes share one process. A few nodes run in
+ * separate processes, so that they can be killed while they are master.
  */
 public final class GrowthBenchmark {
 
-    /** A session, in which everything is looked at again once. */
+    /** One session timeout, in which every periodic check runs once. */
     private static final int IDLE_MILLIS = 6_000;
 
-    /** After which nothing that a change has caused is under way any more. */
+    /** The time for all effects of a change to finish. */
     private static final int SETTLE_MILLIS = 2_000;
 
     private static final int MAX_SETTLES = 20;
@@ -45,13 +45,13 @@ public final class GrowthBenchmark {
             "stop, ms", "requests", "notifications", "KiB", "kill -9, ms", "requests ", "notifications ", "KiB ");
     private static final List<String> NODES = List.of(
             "links",
-            "threads a node",
-            "heap a node, KiB",
-            "processor, ms a second and node",
-            "each called each: links",
-            "threads a node ",
-            "heap a node, KiB ",
-            "processor, ms a second and node ");
+            "threads per node",
+            "heap per node, KiB",
+            "CPU per node, ms/s",
+            "fully linked: links",
+            "threads per node ",
+            "heap per node, KiB ",
+            "CPU per node, ms/s ");
 
     private final int number;
     private final String maxHeap;
@@ -74,7 +74,7 @@ public final class GrowthBenchmark {
         arguments.nothingElse();
         for (int size : sizes) {
             if (size < 3) {
-                throw new IllegalArgumentException("--nodes: a cluster has at least three here.");
+                throw new IllegalArgumentException("--nodes: each cluster must have at least three nodes.");
             }
         }
         for (int size : sizes) {
@@ -125,7 +125,7 @@ public final class GrowthBenchmark {
         }
         cluster.callEverybody();
         Idle meshed = cluster.idle();
-        System.out.println("  each has called each: " + meshed);
+        System.out.println("  fully linked: " + meshed);
         nodesCost.add(subject, NODES.get(4), meshed.links());
         add(
                 nodesCost,
@@ -154,11 +154,11 @@ public final class GrowthBenchmark {
     }
 
     /**
-     * A time in which nothing happened, and what the nodes took up after it.
+     * The resource usage of an idle cluster. The per-node values are measured in the process that most nodes share.
      *
-     * @param seconds how long it was
-     * @param cpuPerNode milliseconds of a processor in a second, as are all figures of nodes: of those that share a process
-     * @param heapPerNode KiB, without what they share
+     * @param seconds the length of the measurement
+     * @param cpuPerNode CPU milliseconds per second
+     * @param heapPerNode in KiB, excluding memory that the nodes share
      */
     private record Idle(
             double seconds,
@@ -176,7 +176,7 @@ public final class GrowthBenchmark {
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "%.1f pings/s, %.1f reads/s, %.1f writes/s, %d watches; %.2f ms/s, %.1f threads, %.0f KiB a node; %d links",
+                    "%.1f pings/s, %.1f reads/s, %.1f writes/s, %d watches; %.2f ms/s, %.1f threads, %.0f KiB per node; %d links",
                     perSecond(counters.pings()),
                     perSecond(counters.reads()),
                     perSecond(counters.writes()),
@@ -189,9 +189,9 @@ public final class GrowthBenchmark {
     }
 
     /**
-     * What a change caused, without what would have been there anyway.
+     * The cost of a cluster change, minus the load of an idle cluster.
      *
-     * @param millis until all nodes knew of it
+     * @param millis the time until all nodes had observed the change
      */
     private record Change(long millis, double requests, double notifications, double kib) {
 
@@ -213,10 +213,10 @@ public final class GrowthBenchmark {
         private final CountingZooKeeper zooKeeper;
         private final Nodes together;
 
-        /** Nodes in a process of their own, by id. */
+        /** The nodes that run in separate processes, by id. */
         private final Map<String, Nodes> alone = new LinkedHashMap<>();
 
-        /** What the process of most nodes takes up with one of them in it. */
+        /** The resource usage of the shared process with a single node. */
         private Size withOne = new Size(0, 0, 0);
 
         private int made;
@@ -231,7 +231,7 @@ public final class GrowthBenchmark {
             return size;
         }
 
-        /** Who came first leads first: by turns one of the process and one that has its own, then all others. */
+        /** Starts the first nodes alternately in the shared process and in separate processes. Nodes become master in start order. */
         void start() throws IOException {
             addTogether(1);
             withOne = together.size();
@@ -274,7 +274,7 @@ public final class GrowthBenchmark {
             }
         }
 
-        /** Until nothing seems to happen any more: with many nodes at once that takes a while. */
+        /** Waits until the load on ZooKeeper is low and stable, which takes a while after many nodes have started. */
         private void settle() throws Exception {
             long last = Long.MAX_VALUE;
             for (int i = 0; i < MAX_SETTLES; i++) {
@@ -287,7 +287,7 @@ public final class GrowthBenchmark {
                 }
                 last = now;
             }
-            System.out.println("  It does not come to rest.");
+            System.out.println("  The load on ZooKeeper did not settle; measuring anyway.");
         }
 
         Idle idle() throws Exception {
@@ -314,7 +314,7 @@ public final class GrowthBenchmark {
                     links);
         }
 
-        /** Does something, waits until it is over, and tells what it cost beyond the usual. */
+        /** Performs an action, waits for its effects to finish, and returns the cost above the idle load. */
         private Change change(Idle usual, Doing doing) throws Exception {
             Thread.sleep(SETTLE_MILLIS);
             long start = System.nanoTime();
@@ -332,7 +332,7 @@ public final class GrowthBenchmark {
                     (counted.bytesSent() - share * usual.counters().bytesSent()) / 1024);
         }
 
-        /** Returns the nanoseconds that are of interest. */
+        /** An action that returns its measured duration in nanoseconds. */
         private interface Doing {
             long something() throws Exception;
         }
@@ -359,7 +359,7 @@ public final class GrowthBenchmark {
             return alone.containsKey(together.master()[0]);
         }
 
-        /** Ends the master's node, and puts another in its place when all is over. */
+        /** Kills or stops the master, measures the takeover, and then starts a replacement node. */
         Change changeMaster(boolean kill, Idle usual) throws Exception {
             String[] master = together.master();
             Change change = change(usual, () -> {
@@ -400,7 +400,7 @@ public final class GrowthBenchmark {
 
         @Override
         public void close() throws Exception {
-            // In order it would take as long as they needed to start, and nobody needs them any more.
+            // A graceful stop would take as long as the start, and the nodes are no longer needed.
             for (Nodes nodes : processes()) {
                 nodes.kill();
                 nodes.close();

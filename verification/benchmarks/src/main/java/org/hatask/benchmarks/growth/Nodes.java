@@ -32,7 +32,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** A process with nodes in it, each a whole application with a web server. */
+/** A child process that hosts nodes. Each node is a complete application with a web server. */
 public final class Nodes implements AutoCloseable {
 
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -44,7 +44,7 @@ public final class Nodes implements AutoCloseable {
     }
 
     static Nodes start(int zooKeeperPort, String maxHeap) throws IOException {
-        // Several applications at once would each set up the logging of all.
+        // Applications that start concurrently would each reconfigure the shared logging system.
         List<String> javaOptions =
                 List.of("-Xmx" + maxHeap, "-Xss512k", "-Dorg.springframework.boot.logging.LoggingSystem=none");
         Nodes nodes = new Nodes(Child.start(javaOptions, "nodes", "" + zooKeeperPort));
@@ -52,12 +52,12 @@ public final class Nodes implements AutoCloseable {
         return nodes;
     }
 
-    /** Starts nodes, several at once, and returns when each knows that it is a member. */
+    /** Starts nodes concurrently and waits until each node sees itself as a member. */
     void add(Collection<String> ids) throws IOException {
         child.ask("add " + String.join(" ", ids));
     }
 
-    /** Begins to stop a node in order and returns at once. */
+    /** Starts a graceful stop of a node and returns immediately. */
     void stop(String id) throws IOException {
         child.ask("stop " + id);
     }
@@ -66,27 +66,27 @@ public final class Nodes implements AutoCloseable {
         child.kill();
     }
 
-    /** Returns when all its nodes see that many members and a master. */
+    /** Waits until all nodes of this process see a master and the given number of members. */
     void awaitMembers(int number) throws IOException {
         child.ask("members " + number);
     }
 
-    /** Id and epoch of the master. */
+    /** Returns the id and epoch of the master. */
     String[] master() throws IOException {
         return child.ask("master").split(" ");
     }
 
-    /** To be asked for {@link #agreed()} later: when all its nodes see a master of a later epoch, who leads. */
+    /** Starts waiting until all nodes of this process see an active master of a later epoch. {@link #agreed()} returns the result. */
     void agree(String epoch) {
         child.tell("agree " + epoch);
     }
 
-    /** When that was, by the machine's monotonic clock. */
+    /** Waits for the result of {@link #agree}, and returns the monotonic time at which the nodes agreed. */
     long agreed() throws IOException {
         return Long.parseLong(child.answer());
     }
 
-    /** Has each node call as many tasks as there are members, by turns. */
+    /** Makes each node call every member, by making two round-robin calls per member. */
     void callEverybody() throws IOException {
         child.ask("call");
     }
@@ -105,11 +105,11 @@ public final class Nodes implements AutoCloseable {
     }
 
     /**
-     * What they take up.
+     * The resource usage of the process.
      *
-     * @param heap bytes that a collection leaves
-     * @param threads of the whole process
-     * @param links that nodes of this process have opened
+     * @param heap bytes in use after a garbage collection
+     * @param threads the number of threads in the process
+     * @param links the number of links that nodes of this process have opened
      */
     record Size(long heap, long threads, long links) {
 
@@ -125,9 +125,9 @@ public final class Nodes implements AutoCloseable {
         }
     }
 
-    /** The main part of the process. */
+    /** Runs the main loop of the child process. */
     public static void serve(int zooKeeperPort) throws Exception {
-        // Tomcat's; Spring Boot, which would take it in, is told to leave logging alone.
+        // Silence Tomcat's logging. Spring Boot's logging system is disabled here and does not redirect the output.
         LogManager.getLogManager().reset();
         try (Host host = new Host(zooKeeperPort)) {
             Member.say("ready");
@@ -181,7 +181,7 @@ public final class Nodes implements AutoCloseable {
                 case "size" -> {
                     return size().toString();
                 }
-                default -> throw new IllegalArgumentException("'" + command + "' is no command.");
+                default -> throw new IllegalArgumentException("'" + command + "' is not a known command.");
             }
             return "";
         }
@@ -217,7 +217,7 @@ public final class Nodes implements AutoCloseable {
             long end = System.nanoTime() + PATIENCE_NANOS;
             for (left.removeIf(condition); !left.isEmpty(); left.removeIf(condition)) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IllegalStateException("Not so after a minute: "
+                    throw new IllegalStateException("Timed out after 1m waiting for the cluster; members "
                             + left.get(0).members() + ", master " + left.get(0).master());
                 }
                 Thread.sleep(1);

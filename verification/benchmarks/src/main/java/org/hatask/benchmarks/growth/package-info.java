@@ -1,2 +1,2 @@
-/** What a node costs the others, ZooKeeper and itself as there are more of them. */
+/** Measures how the load on ZooKeeper and on each node grows with the number of nodes. */
 package org.hatask.benchmarks.growth;

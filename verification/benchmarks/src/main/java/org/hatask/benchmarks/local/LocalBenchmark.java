@@ -10,7 +10,7 @@ import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 
-/** Runs {@link LocalCalls} in processes of their own; with the bytes that a call allocates. */
+/** Runs {@link LocalCalls} in forked JVMs, and reports the time and the allocated bytes per call. */
 public final class LocalBenchmark {
 
     private LocalBenchmark() {}

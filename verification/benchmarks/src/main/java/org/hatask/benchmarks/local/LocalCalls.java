@@ -29,7 +29,10 @@ import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 import org.springframework.util.FileSystemUtils;
 
-/** One method, called in four ways, and one whose argument and result are copied; the node is alone in its cluster, and everything is on that a user has. */
+/**
+ * JMH benchmarks that compare local task calls with plain proxied calls. One benchmark also copies its argument and result. The
+ * cluster has a single node with all default features enabled.
+ */
 @State(Scope.Benchmark)
 public class LocalCalls {
 
@@ -38,7 +41,7 @@ public class LocalCalls {
     @Import(Desk.class)
     static class Application {}
 
-    /** Proxied, so public. */
+    /** Must be public, because Spring creates a proxy. */
     @Component("desk")
     public static class Desk {
 
@@ -58,7 +61,7 @@ public class LocalCalls {
         }
     }
 
-    /** What a list makes mutable. */
+    /** The list makes this record mutable, so calls must copy the record. */
     public record Order(String id, BigDecimal total, List<String> articles) {}
 
     private static final Order ORDER = new Order("7", new BigDecimal("42.50"), new ArrayList<>(List.of("a", "b", "c")));
@@ -72,7 +75,7 @@ public class LocalCalls {
     public void start() throws Exception {
         ProxyFactory proxies = new ProxyFactory(new Desk());
         proxies.setProxyTargetClass(true);
-        // Everybody's proxies do something; this one does nothing, so the rest is ours.
+        // The baseline is a proxy with an empty interceptor, so any additional time is the overhead of HA Task.
         proxies.addAdvice((MethodInterceptor) invocation -> invocation.proceed());
         plain = (Desk) proxies.getProxy();
 

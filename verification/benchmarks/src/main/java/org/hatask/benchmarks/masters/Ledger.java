@@ -9,7 +9,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Books on accounts, in a transaction for each. */
+/** Writes bookings to accounts, with one transaction per booking. */
 @Component("ledger")
 class Ledger {
 
@@ -40,7 +40,7 @@ class Ledger {
         });
     }
 
-    /** On the node that was called, as one does it without masters. */
+    /** Books on the calling node under a database lock, as an application without masters would. */
     public void bookLocked(int account) {
         transactions.executeWithoutResult(transaction -> {
             jdbc.queryForObject("SELECT id FROM account_lock WHERE id = ? FOR UPDATE", Integer.class, account);

@@ -32,16 +32,16 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.EventListener;
 
-/** A process that books, with callers in it. It answers each line it reads, and ends when there are no more. */
+/** A child process with one node and its callers. Responds to each input line, and exits at the end of the input. */
 public final class LedgerNode {
 
     static final int ACCOUNTS = 1000;
     static final int PARTITIONS = 64;
 
-    /** Of three nodes together, less than PostgreSQL has. */
+    /** The pools of three nodes together stay below PostgreSQL's connection limit. */
     private static final int CONNECTIONS = 28;
 
-    /** Between two bookings of a caller that watches. */
+    /** The pause between two bookings while the failover is measured. */
     private static final int PAUSE_MILLIS = 50;
 
     @Configuration(proxyBeanMethods = false)
@@ -81,8 +81,8 @@ public final class LedgerNode {
     }
 
     /**
-     * @param database its address
-     * @param zooKeeperPort on this machine
+     * @param database the JDBC URL
+     * @param zooKeeperPort the port of the local ZooKeeper server
      */
     public static void serve(String id, String database, String zooKeeperPort) throws Exception {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -110,11 +110,11 @@ public final class LedgerNode {
             case "leads" -> "" + cluster.isMaster("accounts", Integer.valueOf(command[1]));
             case "book" -> "" + book(Way.valueOf(command[1]), Integer.parseInt(command[2]), Long.parseLong(command[3]));
             case "watch" -> watch(Integer.parseInt(command[1]), Long.parseLong(command[2]));
-            default -> throw new IllegalArgumentException("'" + command[0] + "' is no command.");
+            default -> throw new IllegalArgumentException("'" + command[0] + "' is not a known command.");
         };
     }
 
-    /** How many bookings that many callers get done in this time, each one after the other. */
+    /** Returns how many bookings the given number of callers complete in the given time. Each caller books sequentially. */
     private long book(Way way, int number, long millis) throws Exception {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         return together(number, caller -> {
@@ -131,8 +131,8 @@ public final class LedgerNode {
     }
 
     /**
-     * For each way and each of the first accounts a caller that books now and then: the longest time in which it could not, in
-     * milliseconds.
+     * Books periodically with one caller per strategy and account. Returns each caller's longest time without a successful
+     * booking, in milliseconds.
      */
     private String watch(int accounts, long millis) throws Exception {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
@@ -144,7 +144,7 @@ public final class LedgerNode {
                         try {
                             book(Way.values()[caller / accounts], caller % accounts);
                         } catch (RuntimeException e) {
-                            continue; // Who wants it booked tries again.
+                            continue; // Retry, as an application would.
                         }
                         long now = System.nanoTime();
                         longest = Math.max(longest, now - last);
@@ -160,7 +160,7 @@ public final class LedgerNode {
         try {
             Thread.sleep(PAUSE_MILLIS);
         } catch (InterruptedException e) {
-            throw new IllegalStateException("the process ends", e);
+            throw new IllegalStateException("the process is shutting down", e);
         }
     }
 

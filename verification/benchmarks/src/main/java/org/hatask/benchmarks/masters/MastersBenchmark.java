@@ -22,8 +22,8 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
- * Fenced writes a second with one master and with many, on one, two and three nodes, and how long accounts wait when a node is
- * killed; beside a lock that every node takes in the database itself.
+ * Measures fenced writes per second with one master and with many, on one to three nodes, and the delay per account when a node
+ * is killed. The baseline is a row lock that each node acquires in the database.
  */
 public final class MastersBenchmark implements AutoCloseable {
 
@@ -138,7 +138,7 @@ public final class MastersBenchmark implements AutoCloseable {
         return booked * 1000.0 / time;
     }
 
-    /** Of the cluster's master, which has its share of the partitions, too. */
+    /** Kills the master of the cluster, which also owns some partitions, and measures the delay per account. */
     private void measureDeath() throws Exception {
         int victim = 0;
         while (!Boolean.parseBoolean(nodes.get(victim).ask("is-master"))) {
@@ -163,7 +163,7 @@ public final class MastersBenchmark implements AutoCloseable {
             Arrays.setAll(longest, i -> Math.max(longest[i], seen[i]));
         }
         addWaits(Way.ONE_MASTER, "", longest, account -> true);
-        addWaits(Way.PARTITIONS, ", those of the dead node", longest, account -> led[account]);
+        addWaits(Way.PARTITIONS, ", accounts of the killed node", longest, account -> led[account]);
         addWaits(Way.PARTITIONS, ", all others", longest, account -> !led[account]);
         addWaits(Way.LOCKS, "", longest, account -> true);
         addNode(victim);
@@ -175,7 +175,7 @@ public final class MastersBenchmark implements AutoCloseable {
                 .mapToLong(account -> longest[way.ordinal() * WATCHED_ACCOUNTS + account])
                 .sorted()
                 .toArray();
-        System.out.printf(Locale.ROOT, "  a node dies, %s%s: %s ms%n", way.title(), which, Arrays.toString(sorted));
+        System.out.printf(Locale.ROOT, "  node killed, %s%s: %s ms%n", way.title(), which, Arrays.toString(sorted));
         if (sorted.length > 0) {
             waits.add(way.title() + which, MEDIAN, sorted[sorted.length / 2]);
             waits.add(way.title() + which, WORST, sorted[sorted.length - 1]);

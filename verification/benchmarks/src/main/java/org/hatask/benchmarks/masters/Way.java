@@ -1,10 +1,10 @@
 package org.hatask.benchmarks.masters;
 
-/** How it is made sure that one at a time writes for an account. */
+/** The strategies that ensure a single writer per account. */
 enum Way {
     ONE_MASTER("one master"),
     PARTITIONS(LedgerNode.PARTITIONS + " partitions"),
-    LOCKS("a lock for each account, by hand");
+    LOCKS("a row lock per account");
 
     private final String title;
 

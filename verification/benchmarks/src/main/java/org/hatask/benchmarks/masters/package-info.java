@@ -1,2 +1,2 @@
-/** Work that only one node may do for each account: with one master, with many, and with locks in the database. */
+/** Measures work that needs a single writer per account: with one master, with many masters, and with database locks. */
 package org.hatask.benchmarks.masters;

@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.hatask.support.process.JavaProcess;
 
-/** An application in a process of its own, looked at from outside. */
+/** An application in a separate process, which is measured from the outside. */
 final class RunningApplication implements AutoCloseable {
 
     private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
@@ -24,7 +24,7 @@ final class RunningApplication implements AutoCloseable {
 
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Whatever a start leaves to later has happened after it, and threads that only the start needed have ended. */
+    /** The time for deferred initialization to finish and for startup threads to exit. */
     private static final int SETTLE_MILLIS = 13_000;
 
     private final JavaProcess process;
@@ -40,7 +40,7 @@ final class RunningApplication implements AutoCloseable {
         return new RunningApplication(jvm.inheritErrors().start(), now);
     }
 
-    /** In the order of the columns. */
+    /** Returns the measurements in the order of the table's columns. */
     double[] measure() throws Exception {
         BufferedReader output = process.process().inputReader(StandardCharsets.UTF_8);
         String port = await(output, PORT);
@@ -75,7 +75,7 @@ final class RunningApplication implements AutoCloseable {
         throw new IllegalStateException("The application did not start:\n" + seen);
     }
 
-    /** Of a node that is a member; when that was. */
+    /** Waits for the first non-empty response and returns its time. With the starter, a node responds only once it is a member. */
     private static long firstAnswer(int port) throws Exception {
         long end = System.nanoTime() + PATIENCE_NANOS;
         while (System.nanoTime() - end < 0) {
@@ -88,7 +88,7 @@ final class RunningApplication implements AutoCloseable {
             }
             Thread.sleep(2);
         }
-        throw new IllegalStateException("The application did not answer within a minute.");
+        throw new IllegalStateException("The application did not respond within 1m.");
     }
 
     private String jcmd(String command) throws IOException, InterruptedException {

@@ -19,28 +19,28 @@ import org.hatask.benchmarks.growth.CountingZooKeeper;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * A plain web application, the same with Actuator, and the same with the starter, which brings Actuator. Each start is a process
- * of its own with the class path that such an application has; ZooKeeper is another.
+ * Compares a plain web application with the same application plus Actuator, and plus the starter, which includes Actuator. Each
+ * start is a new process with the class path of such an application. ZooKeeper runs in a separate process.
  */
 public final class StarterBenchmark {
 
     private static final List<String> COLUMNS = List.of(
             "started, ms",
-            "answers, ms",
+            "first response, ms",
             "heap, KiB",
             "metaspace, KiB",
             "threads",
             "classes",
-            "processor until then, ms");
+            "CPU until then, ms");
 
     private static final String ACTUATOR = "with actuator";
     private static final String STARTER = "with the starter";
 
-    /** Of files of the class path, whose names begin so: what Actuator brings. */
+    /** The name prefixes of the jars that Actuator adds. */
     private static final Set<String> OF_ACTUATOR =
             Set.of("spring-boot-actuator", "micrometer-core", "micrometer-jakarta9", "HdrHistogram", "LatencyUtils");
 
-    /** What the starter brings beside it. */
+    /** The name prefixes of the jars that the starter adds in addition to Actuator. */
     private static final Set<String> OF_STARTER = Set.of(
             "ha-",
             "evictor",
@@ -66,7 +66,7 @@ public final class StarterBenchmark {
             "snappy",
             "jspecify");
 
-    /** What other benchmarks need. */
+    /** The name prefixes of the jars that only other benchmarks need. */
     private static final Set<String> OF_OTHERS = Set.of(
             "test-support",
             "curator-test",
@@ -127,7 +127,7 @@ public final class StarterBenchmark {
         }
         Rounds.print("median", "%.0f", rounds.subjects(), COLUMNS, rounds::median);
         Rounds.print(
-                "the starter, beyond",
+                "overhead of the starter over",
                 "%.0f",
                 rounds.subjects().stream().filter(name -> !name.equals(STARTER)).toList(),
                 COLUMNS,
@@ -138,11 +138,11 @@ public final class StarterBenchmark {
         return OptionalDouble.of(more.orElseThrow() - less.orElseThrow());
     }
 
-    /** The first round only brings all files into the machine's memory. */
+    /** Starts and measures an application. Round 0 only fills the file system cache. */
     private void measure(int round, String name, JavaProcess.Builder command) throws Exception {
         try (RunningApplication application = RunningApplication.start(command)) {
             double[] figures = application.measure();
-            StringBuilder line = new StringBuilder(round == 0 ? "  before the first round, " : "  ").append(name);
+            StringBuilder line = new StringBuilder(round == 0 ? "  warm-up, " : "  ").append(name);
             for (int i = 0; i < figures.length; i++) {
                 line.append(String.format(Locale.ROOT, ", %s %.0f", COLUMNS.get(i), figures[i]));
                 if (round > 0) {
@@ -153,7 +153,7 @@ public final class StarterBenchmark {
         }
     }
 
-    /** As files: the jar that they are in brings everything along. */
+    /** Copies the classes out of the benchmark jar, because that jar's manifest adds all libraries to the class path. */
     private static void extract(Path directory, Class<?> main, String... nested) throws IOException {
         Path target =
                 Files.createDirectories(directory.resolve(main.getPackageName().replace('.', '/')));

@@ -10,7 +10,7 @@ import org.springframework.stereotype.Component;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The same with a task that its controller calls. */
+/** Like {@link PlainApplication}, but the controller calls a task. */
 @SpringBootApplication
 @ComponentScan(useDefaultFilters = false)
 @Import({TaskApplication.Greeter.class, TaskApplication.Desk.class})

@@ -1,2 +1,2 @@
-/** What the starter costs an application that is nothing but a web server with a controller. */
+/** Measures the overhead of the starter in a minimal web application. */
 package org.hatask.benchmarks.starter;

@@ -9,7 +9,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.stereotype.Component;
 
-/** The mutation {@code no-lease}: whoever was master of an epoch answers that epoch for ever, whatever the time. */
+/** Implements the mutation {@code no-lease}: a node that was master keeps reporting its epoch after the lease has expired. */
 @Component
 @ConditionalOnProperty(name = "campaign.mutation", havingValue = "no-lease")
 class BrokenLease implements BeanPostProcessor {

@@ -11,7 +11,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Threads that call the tasks, one call after the other, and write down what came of each. */
+/** Runs the threads that call the tasks. Each thread makes one call at a time and records the result. */
 @Component
 class Callers {
 
@@ -24,7 +24,7 @@ class Callers {
     private final AtomicInteger open = new AtomicInteger();
     private final CountDownLatch quiet = new CountDownLatch(1);
 
-    /** A call that may throw whatever a task throws. */
+    /** A call of any task method. */
     private interface Call {
         void make(String id) throws Throwable;
     }
@@ -49,7 +49,7 @@ class Callers {
         }
     }
 
-    /** No more calls. */
+    /** Stops making new calls. */
     @PreDestroy
     void quiet() {
         quiet.countDown();
@@ -59,7 +59,7 @@ class Callers {
         return open.get();
     }
 
-    /** A process that is stopped has no pulse: so the gaps tell when it was, or had no processor. */
+    /** Records an {@code alive} event every 50 ms. Gaps between these events show when the process was paused or had no CPU. */
     private void pulse() {
         try {
             do {

@@ -5,7 +5,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** For the campaign, which asks by the back door that no fault closes. */
+/** Lets the campaign query and control this node. The campaign connects directly, so network faults do not affect these requests. */
 @RestController
 class CampaignController {
 
@@ -17,13 +17,13 @@ class CampaignController {
         this.callers = callers;
     }
 
-    /** Epoch while this node is master, else 0. */
+    /** Returns the epoch if this node is master, otherwise 0. */
     @GetMapping("/campaign/held")
     long held() {
         return cluster.isMaster() ? cluster.epoch().orElse(0) : 0;
     }
 
-    /** Calls without a result yet. */
+    /** Returns the number of calls in progress. */
     @GetMapping("/campaign/open")
     int open() {
         return callers.open();

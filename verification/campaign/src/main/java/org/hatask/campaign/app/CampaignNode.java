@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 @EnableConfigurationProperties(NodeSettings.class)
 public class CampaignNode {
 
-    /** By which the nodes coordinate, where it is a database; the application's own one is another. */
+    /** Creates the data source for JDBC coordination, which is separate from the application's data source. */
     @Bean(defaultCandidate = false)
     @ConditionalOnProperty("campaign.coordination-url")
     DataSource coordination(@Value("${campaign.coordination-url}") String url) {

@@ -11,9 +11,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /**
- * What this process did, one line for each event: monotonic nanoseconds, kind, fields. The monotonic clock is the machine's, so
- * lines of different processes compare. A line is one write to an appending file: it survives {@code kill -9}, and lines of
- * several threads do not mix. Not a channel, which the first interrupt would close.
+ * Records the events of this process, one per line: monotonic time in nanoseconds, kind and fields. All processes on a machine
+ * share the monotonic clock, so their timestamps are comparable.
+ *
+ * <p>Each line is a single append, so lines survive {@code kill -9} and lines of different threads do not mix. The log uses a
+ * stream because the first interrupt would close a channel.
  */
 @Component
 class EventLog {

@@ -8,7 +8,7 @@ import org.hatask.PartitionsLostEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Writes down what this node hears of the mastership. */
+/** Records the mastership events that this node receives. */
 @Component
 class MasterDiary {
 

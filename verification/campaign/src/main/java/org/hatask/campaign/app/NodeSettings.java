@@ -5,11 +5,13 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * @param events directory for what this process writes down
- * @param unfenced log that every master appends to and that nothing protects
- * @param callers threads that call tasks
- * @param seed for what they call
- * @param mutation what is broken on purpose
+ * The campaign's settings for one node.
+ *
+ * @param events the directory for this process's event file
+ * @param unfenced the log that every master appends to without a fence
+ * @param callers the number of threads that call tasks
+ * @param seed determines the sequence of calls
+ * @param mutation the deliberate defect, if any
  */
 @ConfigurationProperties("campaign")
 record NodeSettings(
@@ -19,12 +21,12 @@ record NodeSettings(
         @DefaultValue("0") long seed,
         @DefaultValue("none") Mutation mutation) {
 
-    /** What is broken on purpose, to see whether the campaign notices. */
+    /** A deliberate defect that shows whether the campaign detects violations. */
     enum Mutation {
         NONE,
-        /** The lease is not looked at: once master, a node takes itself for the master of its last epoch. */
+        /** The lease is ignored. A node that has been master continues to act as the master of its last epoch. */
         NO_LEASE,
-        /** The register takes a write of whatever epoch. */
+        /** The register accepts writes of any epoch. */
         NO_FENCE
     }
 }

@@ -11,8 +11,8 @@ import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * A register for each master in a real database. Every write passes the fence in its own transaction and leaves a row with a number:
- * since the register's row lets one through at a time, to its commit, numbers are the order of the commits.
+ * Keeps one register per partition in a real database. Every write passes the fence in its own transaction and inserts a
+ * numbered row. The register's row stays locked until the commit, so the numbers reflect the commit order.
  */
 @Component
 class Register {
@@ -30,14 +30,14 @@ class Register {
     }
 
     /**
-     * @throws StaleEpochException when a newer epoch has written
-     * @throws RegisterException when it was not written, or nobody knows
+     * @throws StaleEpochException if a newer epoch has passed the fence
+     * @throws RegisterException if the write failed or its outcome is unknown
      */
     void write(String id, Term term, String node) {
         try {
             transactions.executeWithoutResult(transaction -> {
                 if (fenced) {
-                    // By name and epoch, which asks the database alone: the lease has had its say before.
+                    // This overload checks only the database. The caller has already checked the lease.
                     fence.pass("register" + term.partition(), term.epoch());
                 }
                 jdbc.update("MERGE INTO register (master, content) VALUES (?, ?)", term.partition(), id);
@@ -49,7 +49,7 @@ class Register {
                         node);
             });
         } catch (DataAccessException | TransactionException | FenceBlockedException e) {
-            throw new RegisterException("the database did not take it", e);
+            throw new RegisterException("the database write failed or its outcome is unknown", e);
         }
     }
 }

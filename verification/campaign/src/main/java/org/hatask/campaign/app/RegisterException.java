@@ -1,6 +1,6 @@
 package org.hatask.campaign.app;
 
-/** A write did not happen: an error of the application, for whoever called. */
+/** Reports that a write to the register failed or may have failed. Callers treat this as an application error. */
 class RegisterException extends RuntimeException {
 
     RegisterException(String message, Throwable cause) {

@@ -9,7 +9,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Thirty schedules, which every node puts there when it starts, as soon as the store answers. */
+/** Registers thirty schedules when the node starts, and retries until the task store responds. */
 @Component
 class Schedules {
 

@@ -12,7 +12,7 @@ import org.hatask.TaskContext;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 
-/** The tasks of the cluster under test. Each writes down what it does. */
+/** The tasks of the cluster under test. Each task records its steps in the {@link EventLog}. */
 @Component
 class Tasks {
 
@@ -33,15 +33,15 @@ class Tasks {
     }
 
     /**
-     * Works a little and asks for the mastership at every step, appends to the unfenced log, works on without asking or listening,
-     * and writes to the fenced register.
+     * Checks the mastership at each of a few steps and appends to the unfenced log. Then continues without checks, ignoring
+     * interrupts, and writes to the fenced register.
      */
     @HaTask(name = "write", role = Role.MASTER, timeout = "6s")
     public void write(String id) throws InterruptedException {
         workAndWrite(id);
     }
 
-    /** The same, by the master of the key. */
+    /** Works like {@link #write}, but runs on the master of the key. */
     @HaTask(name = "write-key", role = Role.MASTER, group = "keys", timeout = "6s")
     public void writeKey(@MasterKey int key, String id) throws InterruptedException {
         workAndWrite(id);
@@ -65,7 +65,7 @@ class Tasks {
         }
     }
 
-    /** Neither asks nor writes, but ends when it is interrupted. */
+    /** Keeps busy without checking the mastership and without writing. Only an interrupt stops this task early. */
     @HaTask(name = "hold", role = Role.MASTER, timeout = "6s")
     public void hold(String id) throws InterruptedException {
         long epoch = TaskContext.current().epoch().orElseThrow();
@@ -95,7 +95,7 @@ class Tasks {
         return run(id);
     }
 
-    /** By one of the {@link Schedules}. Notes for which time it was planned, in seconds since 1970. */
+    /** Runs for one of the {@link Schedules}, and records the planned time in seconds since 1970. */
     @HaTask(
             name = SCHEDULED,
             delivery = Delivery.DURABLE,
@@ -118,7 +118,7 @@ class Tasks {
         return id;
     }
 
-    /** When it was asked, which is before it was true. */
+    /** Checks the mastership and returns the time just before the successful check. */
     private long checked(TaskContext task, String id, Term epoch) {
         long now = System.nanoTime();
         task.checkMaster();
@@ -126,7 +126,7 @@ class Tasks {
         return now;
     }
 
-    /** As a computation that never looks up; what pauses it here leaves it to write under an epoch of the past. */
+    /** Simulates a computation that ignores interrupts. If the process is paused here, the task then writes with a stale epoch. */
     private static void workWithoutListening(int millis) {
         long end = System.nanoTime() + millis * 1_000_000L;
         while (System.nanoTime() - end < 0) {

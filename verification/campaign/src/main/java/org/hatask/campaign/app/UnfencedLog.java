@@ -5,8 +5,8 @@ import java.io.OutputStream;
 import org.springframework.stereotype.Component;
 
 /**
- * A log that all masters append to and that nothing protects but {@code checkMaster()} right before each line. Its order in
- * the file is the order in which it happened.
+ * A log that all masters append to. Its only protection is a call of {@code checkMaster()} just before each line. The order of
+ * the lines in the file is the order of the writes.
  */
 @Component
 class UnfencedLog {
@@ -17,7 +17,7 @@ class UnfencedLog {
         this.file = EventLog.append(settings.unfenced());
     }
 
-    /** @param checkedNanos when the mastership was last asked for, before it was found certain */
+    /** @param checkedNanos the time just before the last successful mastership check */
     void append(long checkedNanos, String node, long pid, String id, Term epoch) {
         EventLog.write(file, checkedNanos, "append", node + "-" + pid, id, epoch);
     }

@@ -1,2 +1,2 @@
-/** The application under test: a node that calls tasks, executes them and writes down what it did, when. */
+/** The application under test: a node that calls and executes tasks, and records each step with a timestamp. */
 package org.hatask.campaign.app;

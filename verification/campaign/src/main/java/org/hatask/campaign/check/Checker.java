@@ -13,19 +13,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.hatask.campaign.check.Finding.Rule;
 
-/** Judges a history. Every rule is a function of the history alone. */
+/** Checks a history against the guarantees. Every rule is a pure function of the history. */
 public final class Checker {
 
-    /** Who wakes from a pause is interrupted by a watchdog that looks every 50 ms, and needs a processor for it. */
+    /** After a pause, a watchdog interrupts stale attempts. The watchdog polls every 50 ms and may have to wait for a CPU. */
     static final Duration TO_STOP_AFTER_WAKING = Duration.ofMillis(500);
 
-    /** For the last step of a method that does not listen, and for threads that wait for a processor. */
+    /** Allows for the last step of a method that ignores interrupts, and for threads that wait for a CPU. */
     static final Duration GRACE = Duration.ofSeconds(3);
 
-    /** What may lie between the clock of a store and what a node knows of it. */
+    /** The tolerated error of a node's estimate of the store's clock. */
     private static final Duration CLOCKS = Duration.ofSeconds(1);
 
-    /** At the end some schedules may not have had their next run yet. */
+    /** At the end of a campaign, the next run of a schedule may be overdue by this much. */
     private static final Duration TO_CATCH_UP = Duration.ofSeconds(20);
 
     private static final Map<String, Duration> DEADLINES = Map.of(
@@ -41,17 +41,21 @@ public final class Checker {
     private Checker() {}
 
     /**
-     * @param findings promises that were broken
-     * @param tolerated what looks like it but lies within a bound that is stated, with its numbers
+     * The result of checking a history.
+     *
+     * @param findings the violated guarantees
+     * @param tolerated the anomalies that stayed within a documented bound
      */
     public record Verdict(List<Finding> findings, Tolerated tolerated) {}
 
     /**
-     * @param falseCrashActs acts of a master that was deposed alive, before it had heard of it
-     * @param longestFalseCrash the latest of them, after the first act of the new master
-     * @param wokenSteps steps of attempts that woke in another epoch and had not been interrupted yet
-     * @param longestWoken the latest of them, after waking
-     * @param pausedAppends lines of the unfenced log whose writer was paused between the check and the line
+     * Counts the anomalies that stayed within a documented bound.
+     *
+     * @param falseCrashActs actions of a live master that had been deposed but had not detected that yet
+     * @param longestFalseCrash the longest delay of such an action after the new master's first action
+     * @param wokenSteps steps of attempts that resumed in a newer epoch and had not been interrupted yet
+     * @param longestWoken the longest delay of such a step after the process resumed
+     * @param pausedAppends lines of the unfenced log whose writer was paused between the check and the write
      */
     public record Tolerated(
             int falseCrashActs, Duration longestFalseCrash, int wokenSteps, Duration longestWoken, int pausedAppends) {}
@@ -83,12 +87,12 @@ public final class Checker {
             for (Event event : process.events()) {
                 if (event.is("elected")) {
                     long epoch = Long.parseLong(event.id());
-                    // The same one again is no change: its record was out of sight for a while.
+                    // The same epoch may be reported again if the master's record was temporarily not visible.
                     if (epoch < last) {
                         findings.add(new Finding(
                                 Rule.EPOCHS_GROW,
                                 event.nanos(),
-                                process.name() + " heard of epoch " + epoch + " after epoch " + last));
+                                process.name() + " observed epoch " + epoch + " after epoch " + last));
                     }
                     last = Math.max(last, epoch);
                 } else if (event.is("gained") || event.is("begin")) {
@@ -172,8 +176,8 @@ public final class Checker {
                             Rule.NO_OVERLAP,
                             event.nanos(),
                             process.name() + " worked on " + event.id() + " under epoch " + event.epoch() + " "
-                                    + late / 1_000_000 + " ms after a newer master's first act"
-                                    + (checked ? ", and was told that it is master" : "")));
+                                    + late / 1_000_000 + " ms after a newer master's first action"
+                                    + (checked ? ", and checkMaster() succeeded" : "")));
                 }
             }
         }
@@ -237,7 +241,9 @@ public final class Checker {
                     }
                 }
             }
-            open.values().forEach(call -> inTime(index, process, call, process.lastNanos(), "was open", findings));
+            open.values()
+                    .forEach(call ->
+                            inTime(index, process, call, process.lastNanos(), "was still in progress", findings));
         }
         return findings;
     }
@@ -268,7 +274,7 @@ public final class Checker {
                 findings.add(new Finding(
                         Rule.PLANNED,
                         run.nanos(),
-                        "schedule " + run.id() + " began the same attempt twice for "
+                        "schedule " + run.id() + " started the same attempt twice for "
                                 + Instant.ofEpochSecond(run.epoch())));
             }
         }
@@ -308,10 +314,11 @@ public final class Checker {
                         Long.MAX_VALUE,
                         health == null
                                 ? "the cluster never became healthy"
-                                : "it took " + health.toMillis() + " ms, more than " + bound.toMillis()));
+                                : "recovery took " + health.toMillis() + " ms; the limit in ms is "
+                                        + bound.toMillis()));
     }
 
-    /** Counts what is tolerated. */
+    /** Counts the tolerated anomalies during a check. */
     private static final class Excuses {
 
         private int falseCrashActs;

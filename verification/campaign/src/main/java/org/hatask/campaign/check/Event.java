@@ -3,15 +3,15 @@ package org.hatask.campaign.check;
 import java.util.List;
 
 /**
- * One line of a process.
+ * One line of a process's event file.
  *
- * @param nanos monotonic time, comparable within one machine
- * @param kind what happened
- * @param fields what the kind makes of them
+ * @param nanos monotonic time, comparable between the processes of one machine
+ * @param kind the type of the event
+ * @param fields the details, whose meaning depends on the kind
  */
 public record Event(long nanos, String kind, List<String> fields) {
 
-    /** @throws IllegalArgumentException when it is no line of an event */
+    /** @throws IllegalArgumentException if the line is not an event */
     public static Event parse(String line) {
         List<String> words = List.of(line.split(" "));
         if (words.size() < 2) {
@@ -24,12 +24,12 @@ public record Event(long nanos, String kind, List<String> fields) {
         return fields.get(0);
     }
 
-    /** Of {@code begin}, {@code checked}, {@code busy}, {@code written} and {@code end}. */
+    /** Returns the epoch of a {@code begin}, {@code checked}, {@code busy}, {@code written} or {@code end} event. */
     long epoch() {
         return epoch(fields.get(1));
     }
 
-    /** Whether the rules for the masters of this partition need it; the cluster is the empty one. */
+    /** Returns whether this event is relevant to the masters of a partition. The empty partition stands for the cluster. */
     boolean concerns(String partition) {
         return switch (kind) {
             case "elected", "gained", "lost" -> partition.isEmpty();
@@ -39,12 +39,12 @@ public record Event(long nanos, String kind, List<String> fields) {
         };
     }
 
-    /** @param written such as {@code 7}, or {@code 7000001@keys/3} for the master of a partition */
+    /** Extracts the epoch from text such as {@code 7} or {@code 7000001@keys/3}. */
     public static long epoch(String written) {
         return Long.parseLong(written.split("@")[0]);
     }
 
-    /** @param written as above */
+    /** Extracts the partition from text such as {@code 7000001@keys/3}. Returns an empty string for the master of the cluster. */
     public static String partition(String written) {
         int at = written.indexOf('@');
         return at < 0 ? "" : written.substring(at + 1);

@@ -10,12 +10,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.campaign.check.Checker.Tolerated;
 
-/** A history in numbers, as rows of a table. */
+/** Computes the statistics of a history as rows of a table. */
 public final class Figures {
 
     private Figures() {}
 
-    /** Name and value. */
     public record Figure(String name, String value) {}
 
     public static List<Figure> of(History history, Tolerated tolerated) {
@@ -29,7 +28,7 @@ public final class Figures {
         figures.add(new Figure(
                 "processes started", Integer.toString(history.processes().size())));
         figures.add(new Figure("epochs in which a master acted", Integer.toString(cluster.firstAct.size())));
-        figures.add(new Figure("the same for partitions of keys", Long.toString(ofKeys)));
+        figures.add(new Figure("epochs in which the master of a partition acted", Long.toString(ofKeys)));
         figures.add(new Figure("epochs after a crash takeover", Integer.toString(cluster.crashTakeovers.size())));
         for (String task : List.of("write", "write-key", "hold", "once", "once-worker", "again")) {
             figures.add(new Figure("calls of " + task, results(index, task)));
@@ -43,10 +42,10 @@ public final class Figures {
         figures.add(new Figure("longest time without a fenced write", longestGap(index)));
         figures.add(new Figure("pauses of processes (> 0.3 s)", freezes(index)));
         figures.add(new Figure(
-                "acts of masters deposed alive (false crash)",
+                "actions of live masters after being deposed (false crash)",
                 tolerated.falseCrashActs() + ", latest after " + millis(tolerated.longestFalseCrash())));
         figures.add(new Figure(
-                "steps after waking in another epoch, before the interrupt",
+                "steps after resuming in a newer epoch, before the interrupt",
                 tolerated.wokenSteps() + ", latest after " + millis(tolerated.longestWoken())));
         figures.add(new Figure(
                 "unfenced lines paused between check and write", Integer.toString(tolerated.pausedAppends())));
@@ -59,7 +58,7 @@ public final class Figures {
         Map<String, Long> counts = index.taskOf.entrySet().stream()
                 .filter(call -> call.getValue().equals(task))
                 .collect(Collectors.groupingBy(
-                        call -> index.resultOf.getOrDefault(call.getKey(), "cut off by the end of its caller"),
+                        call -> index.resultOf.getOrDefault(call.getKey(), "caller exited first"),
                         TreeMap::new,
                         Collectors.counting()));
         long all = counts.values().stream().mapToLong(Long::longValue).sum();

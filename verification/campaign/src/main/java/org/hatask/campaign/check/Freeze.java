@@ -1,6 +1,6 @@
 package org.hatask.campaign.check;
 
-/** Time in which a process did nothing at all: it was stopped, or had no processor. */
+/** A period in which a process recorded no events, because the process was paused or had no CPU. */
 record Freeze(long from, long to) {
 
     long nanos() {

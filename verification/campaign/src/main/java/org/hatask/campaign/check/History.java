@@ -7,15 +7,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that is known after a run.
+ * Contains everything that a campaign recorded.
  *
- * @param processes every process of every node
- * @param unfenced the unfenced log, in its own order
- * @param fenced rows of the register, in the order of their commits
- * @param refusals when living nodes refused all connections
- * @param sessionTimeout of the nodes' ZooKeeper sessions
- * @param epochNanos what monotonic time was in 1970, by the wall clock that stores have and no fault shifts
- * @param health from the end of the faults to full health, or null when that never came
+ * @param processes the events of every process of every node
+ * @param unfenced the unfenced log, in file order
+ * @param fenced the rows of the register, in commit order
+ * @param refusals the periods in which live nodes refused all connections
+ * @param sessionTimeout the session timeout of the nodes
+ * @param epochNanos the monotonic time that corresponds to 1970 on the stores' wall clock, which no fault shifts
+ * @param health the time from the end of the faults to full health, or null if the cluster did not recover
  */
 public record History(
         List<ProcessLog> processes,
@@ -29,23 +29,23 @@ public record History(
     /**
      * A line of the unfenced log.
      *
-     * @param checkedNanos when the mastership was asked for, right before
-     * @param process which wrote it
-     * @param partition whose master wrote it; empty for the cluster's
+     * @param checkedNanos the time of the mastership check just before the write
+     * @param process the process that wrote the line
+     * @param partition the writer's partition; empty for the master of the cluster
      */
     public record Append(long checkedNanos, String process, String id, long epoch, String partition) {}
 
     /**
      * A committed write.
      *
-     * @param partition whose master wrote it; empty for the cluster's
+     * @param partition the writer's partition; empty for the master of the cluster
      */
     public record Row(long number, String id, long epoch, String partition, String node) {}
 
-    /** A time in which a living node looked as if its process were gone. */
+    /** A period in which a live node refused connections and therefore appeared to be dead. */
     public record Refusal(long from, long to) {}
 
-    /** All that had a master; the cluster is the empty one. */
+    /** Returns all partitions that had a master. The empty partition stands for the cluster. */
     Set<String> partitions() {
         Set<String> partitions = new TreeSet<>(Set.of(""));
         processes.stream()
@@ -55,7 +55,7 @@ public record History(
         return partitions;
     }
 
-    /** The same without what the masters of all others did. */
+    /** Returns this history without the actions of the masters of other partitions. */
     History of(String partition) {
         return new History(
                 processes.stream()
@@ -69,7 +69,7 @@ public record History(
                         .filter(line -> line.partition().equals(partition))
                         .toList(),
                 fenced.stream().filter(row -> row.partition().equals(partition)).toList(),
-                // Of the cluster's masters it is written down why they were elected.
+                // The cluster needs no refusals, because the events record why each of its masters was elected.
                 partition.isEmpty() ? List.of() : refusals,
                 sessionTimeout,
                 epochNanos,

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A history, looked up by what the rules ask for. */
+/** Indexes a history for the queries of the rules. */
 final class Index {
 
     final History history;
@@ -20,10 +20,10 @@ final class Index {
     final Map<String, Integer> startsOf = new HashMap<>();
     final Map<String, List<Freeze>> freezesOf;
 
-    /** When a master of this epoch first acted, being certain of it. */
+    /** By epoch, the time of the first successful mastership check. */
     final NavigableMap<Long, Long> firstAct = new TreeMap<>();
 
-    /** Epochs that began because a master's process was believed to be gone. */
+    /** The epochs that started because the previous master's process appeared to be dead. */
     final Set<Long> crashTakeovers = new HashSet<>();
 
     Index(History history) {
@@ -68,7 +68,7 @@ final class Index {
         return taskOf.getOrDefault(id, "?");
     }
 
-    /** Since when a master of a newer epoch acts; {@link Long#MAX_VALUE} when none does. */
+    /** Returns the time of the first action in any newer epoch, or {@link Long#MAX_VALUE} if there is none. */
     long newerSince(long epoch) {
         return firstAct.tailMap(epoch, false).values().stream()
                 .mapToLong(Long::longValue)
@@ -76,7 +76,7 @@ final class Index {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Whether the newer master took over from one whose process was believed to be gone, at most this long ago. */
+    /** Returns whether every newer master acting at this time followed a crash takeover and started at most a session timeout ago. */
     boolean isFalseCrash(long epoch, long nanos) {
         return firstAct.tailMap(epoch, false).entrySet().stream()
                 .filter(newer -> newer.getValue() <= nanos)
@@ -84,7 +84,7 @@ final class Index {
                         && nanos - newer.getValue() <= history.sessionTimeout().toNanos());
     }
 
-    /** How long ago this process woke from its last freeze; {@link Long#MAX_VALUE} when there was none. */
+    /** Returns the time since the end of the process's last freeze, or {@link Long#MAX_VALUE} if there was none. */
     long awakeFor(String process, long nanos) {
         return freezesOf.getOrDefault(process, List.of()).stream()
                 .filter(freeze -> freeze.to() <= nanos + Duration.ofMillis(1).toNanos())
@@ -93,14 +93,14 @@ final class Index {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Time between the two at which this process did nothing. */
+    /** Returns how long the process was frozen during the given interval. */
     long frozenBetween(String process, long from, long to) {
         return freezesOf.getOrDefault(process, List.of()).stream()
                 .mapToLong(freeze -> Math.max(0, Math.min(to, freeze.to()) - Math.max(from, freeze.from())))
                 .sum();
     }
 
-    /** Whether it froze within a moment after this time. */
+    /** Returns whether the process was frozen at the given time or shortly afterwards. */
     boolean frozeAfter(String process, long nanos) {
         return freezesOf.getOrDefault(process, List.of()).stream()
                 .anyMatch(freeze -> freeze.to() > nanos

@@ -6,13 +6,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What one process wrote down, in the order of time.
+ * The events of one process in chronological order.
  *
- * @param name node and process id, {@code n1-4711}
+ * @param name the node id and process id, such as {@code n1-4711}
  */
 public record ProcessLog(String name, List<Event> events) {
 
-    /** It gives a sign of life every 50 ms. */
+    /** A longer gap between events counts as a freeze. A running process records an {@code alive} event every 50 ms. */
     private static final long FROZEN = Duration.ofMillis(300).toNanos();
 
     public ProcessLog {
@@ -27,7 +27,7 @@ public record ProcessLog(String name, List<Event> events) {
         return events.isEmpty() ? 0 : events.get(events.size() - 1).nanos();
     }
 
-    /** From its first sign of life on. */
+    /** Returns the freezes after the first {@code alive} event. */
     List<Freeze> freezes() {
         List<Freeze> freezes = new ArrayList<>();
         Event before = null;

@@ -1,2 +1,2 @@
-/** Judges what was written down: pure functions from a history to findings and figures. Knows no process and no clock. */
+/** Checks the recorded history with pure functions that return findings and statistics. Uses no processes and no clock. */
 package org.hatask.campaign.check;

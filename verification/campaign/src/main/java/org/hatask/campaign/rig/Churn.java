@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 import org.hatask.support.Polling;
 import org.hatask.support.process.JavaProcess;
 
-/** Starts a node, lets it live for some seconds, kills or stops it, and starts it again. A thread of its own does it. */
+/** Repeatedly starts a node, lets the node run for a few seconds, and then kills or stops it. Runs on its own thread. */
 final class Churn implements AutoCloseable {
 
     private static final Duration TO_START = Duration.ofSeconds(60);
@@ -21,7 +21,7 @@ final class Churn implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "churn");
     private volatile boolean closed;
 
-    /** @param answers whether the node works */
+    /** @param answers returns whether the node responds */
     Churn(JavaProcess node, BooleanSupplier answers, long seed) {
         this.node = node;
         this.answers = answers;
@@ -52,12 +52,12 @@ final class Churn implements AutoCloseable {
         }
     }
 
-    /** Of a node that worked. */
+    /** Returns how often the node was killed after a successful start. */
     long kills() {
         return kills.get();
     }
 
-    /** Of a node that worked, in whatever way. */
+    /** Returns how often the node was killed or stopped after a successful start. */
     long ends() {
         return kills.get() + stops.get();
     }

@@ -18,12 +18,12 @@ import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * Steady nodes, a node that is killed or stopped and restarted all the time, and a process that starts and stops nodes within
- * itself all the time; and a ZooKeeper server. Each a process of its own, all on the loopback interface.
+ * The cluster of the soak test. Consists of a ZooKeeper server, several steady nodes, one node that is restarted continually,
+ * and one JVM that starts and stops nodes in-process. Each is a separate process on the loopback interface.
  */
 public final class ChurnedCluster implements AutoCloseable {
 
-    /** The process that starts and stops nodes within itself. */
+    /** The name of the JVM that starts and stops nodes in-process. */
     public static final String RESTARTING = "restarting";
 
     private static final Duration TO_START = Duration.ofSeconds(180);
@@ -50,8 +50,7 @@ public final class ChurnedCluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // By id the churning nodes come first: with lowest-node-id, each of their starts and ends is a change of
-        // master.
+        // The restarting nodes have the lowest ids, so with lowest-node-id their starts and stops change the master.
         Stream.concat(this.steady.stream(), Stream.of("k1")).forEach(name -> {
             nodePorts.put(name, FreePorts.one());
             children.put(name, node(name, "SoakNode", nodePorts.get(name), List.of("--ha.node.id=" + name)));
@@ -76,20 +75,20 @@ public final class ChurnedCluster implements AutoCloseable {
                 .build();
     }
 
-    /** Starts everything and returns when it works and churns. */
+    /** Starts all processes and waits until the steady nodes respond and the first restarts have happened. */
     public void start() {
         children.get("z1").start();
         steady.forEach(name -> children.get(name).start());
         require("the steady nodes", () -> steady.stream().allMatch(this::answers));
         children.get(RESTARTING).start();
         churn.start();
-        require("the churn", () -> churn.ends() > 0 && restartsWithin() > 0);
+        require("the first restarts", () -> churn.ends() > 0 && restartsWithin() > 0);
     }
 
     private void require(String what, BooleanSupplier works) {
         if (!Polling.until(TO_START, works)) {
             throw new IllegalStateException(
-                    what + " did not come within " + TO_START.toSeconds() + " s; see the logs in " + directory);
+                    what + ": timed out after waiting " + TO_START.toSeconds() + "s; see the logs in " + directory);
         }
     }
 
@@ -97,7 +96,7 @@ public final class ChurnedCluster implements AutoCloseable {
         return http.get(nodePorts.get(node), "/actuator/ha/node").isPresent();
     }
 
-    /** Processes that are to stay as they are, the one with nodes that come and go among them. */
+    /** Returns the processes whose resource usage must not grow: the steady nodes and the JVM that restarts nodes in-process. */
     public List<String> measured() {
         List<String> names = new ArrayList<>(steady);
         names.add(RESTARTING);
@@ -108,7 +107,7 @@ public final class ChurnedCluster implements AutoCloseable {
         return steady;
     }
 
-    /** How much a process holds after a full collection; the one with nodes that come and go, between two of them. */
+    /** Measures a process after a full garbage collection. The JVM that restarts nodes is measured while no node is running. */
     public Reading read(String process) {
         return process.equals(RESTARTING) ? readBetweenNodes() : probe(process);
     }
@@ -118,7 +117,7 @@ public final class ChurnedCluster implements AutoCloseable {
         Path held = directory.resolve("held");
         try {
             Files.createFile(hold);
-            require("the moment between two nodes", () -> Files.exists(held));
+            require("the pause between two nodes", () -> Files.exists(held));
             Reading reading = probe(RESTARTING);
             Files.delete(hold);
             require("the next node", () -> !Files.exists(held));
@@ -131,24 +130,24 @@ public final class ChurnedCluster implements AutoCloseable {
     private Reading probe(String process) {
         return Probe.jvm(children.get(process))
                 .orElseThrow(() -> new IllegalStateException(
-                        process + " is no more; see " + children.get(process).logFile()));
+                        process + " has exited; see " + children.get(process).logFile()));
     }
 
     public Map<String, Long> readZooKeeper() {
         return Probe.zooKeeper(zooKeeperPort);
     }
 
-    /** The steady node's report of its cluster, if it answers. */
+    /** Returns a steady node's cluster report, or empty if the node does not respond. */
     public Optional<String> report(String node) {
         return http.get(nodePorts.get(node), "/actuator/ha");
     }
 
-    /** Nodes that worked and have ended, by {@code kill -9} or in order. */
+    /** Returns the number of nodes that started successfully and were then killed or stopped. */
     public long restarts() {
         return churn.ends() + restartsWithin();
     }
 
-    /** Those in the process that stays. */
+    /** Returns the number of in-process restarts. */
     private long restartsWithin() {
         Path file = directory.resolve("restarts");
         try (Stream<String> lines = Files.exists(file) ? Files.lines(file) : Stream.empty()) {
@@ -158,7 +157,7 @@ public final class ChurnedCluster implements AutoCloseable {
         }
     }
 
-    /** Those of them that were ended by {@code kill -9}. */
+    /** Returns the number of restarts that used {@code kill -9}. */
     public long kills() {
         return churn.kills();
     }

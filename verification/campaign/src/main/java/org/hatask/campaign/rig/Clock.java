@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The wall clock of one process, shifted by a little library that is compiled where there is a C compiler and preloaded. The
- * monotonic clock stays true: nothing on Linux makes that one jump.
+ * Shifts the wall clock of one process with a small preloaded library, which needs a C compiler. The monotonic clock is not
+ * shifted, because that clock never jumps on Linux.
  */
 final class Clock {
 
@@ -23,7 +23,7 @@ final class Clock {
         shift(0);
     }
 
-    /** Compiles the library; empty where there is no compiler. */
+    /** Compiles the library. Returns empty if there is no C compiler. */
     static Optional<Path> library(Path directory) throws IOException {
         Path source = directory.resolve("shifted-clock.c");
         Path library = directory.resolve("shifted-clock.so");
@@ -52,13 +52,13 @@ final class Clock {
         return library.isPresent();
     }
 
-    /** For the process's environment; empty where clocks cannot be shifted. */
+    /** Returns the environment variables that preload the library, or none if the library is not available. */
     Map<String, String> environment() {
         return library.map(path -> Map.of("LD_PRELOAD", path.toString(), "SHIFTED_CLOCK", file.toString()))
                 .orElse(Map.of());
     }
 
-    /** From now on the process's clock is this much ahead. */
+    /** Sets the offset of the process's wall clock. */
     void shift(int seconds) {
         try {
             Files.writeString(file, Integer.toString(seconds));

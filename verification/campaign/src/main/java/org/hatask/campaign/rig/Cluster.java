@@ -30,15 +30,15 @@ import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * A database, ZooKeeper servers and some nodes that reach each other over the lines of a {@link Network}; each a process of its
- * own, unless the servers are embedded in the nodes. Everything listens on the loopback interface.
+ * The cluster under test: a database, the coordination servers and the nodes, connected through a {@link Network}. Each is a
+ * separate process on the loopback interface, except for ZooKeeper servers that are embedded in the nodes.
  *
- * <p>Nodes and servers go by a name, and each has a hosts file of its own in which the name of a peer is the address of its own
- * line to that peer. So each pair has a line for each direction without any privilege.
+ * <p>Each node and server has its own hosts file, which resolves the name of a peer to the proxy for the route to that peer.
+ * This gives each pair one route per direction and needs no privileges.
  */
 public final class Cluster implements AutoCloseable {
 
-    /** Of the clusters of this process. */
+    /** The security key of all clusters that this process starts. */
     static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
     private static final int ZOOKEEPERS = 3;
@@ -51,7 +51,7 @@ public final class Cluster implements AutoCloseable {
     private final Http http = new Http();
     private final Map<String, JavaProcess> children = new HashMap<>();
 
-    /** What the nodes coordinate by, unless that is in them. */
+    /** The coordination servers by name. Empty if ZooKeeper is embedded in the nodes. */
     private final Map<String, Server> servers = new HashMap<>();
 
     private final Map<String, Clock> clocks = new HashMap<>();
@@ -74,7 +74,7 @@ public final class Cluster implements AutoCloseable {
         return IntStream.rangeClosed(1, setup.nodes()).mapToObj(i -> "n" + i).toList();
     }
 
-    /** Names of the ZooKeeper servers, which are the nodes' own where they are embedded. */
+    /** Returns the names of the coordination servers. Embedded servers have the names of their nodes. */
     List<String> zooKeepers() {
         return switch (setup.ensemble()) {
             case EMBEDDED -> nodes();
@@ -84,7 +84,7 @@ public final class Cluster implements AutoCloseable {
         };
     }
 
-    /** Those that a node needs the network for. */
+    /** Returns the coordination servers that the given node or server reaches over the network. */
     List<String> zooKeepersBeyond(String node) {
         return zooKeepers().stream().filter(server -> !server.equals(node)).toList();
     }
@@ -105,7 +105,7 @@ public final class Cluster implements AutoCloseable {
         return clocks.get(node);
     }
 
-    /** Starts everything and returns when it works. */
+    /** Starts all processes and waits until the cluster is healthy. */
     public void start() {
         try {
             Files.createDirectories(directory);
@@ -126,7 +126,7 @@ public final class Cluster implements AutoCloseable {
     private void require(String what, BooleanSupplier works) {
         if (!Polling.until(TO_START, works)) {
             throw new IllegalStateException(what + " did not start within " + TO_START.toSeconds()
-                    + " s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + complaints()));
+                    + "s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + complaints()));
         }
     }
 
@@ -157,8 +157,7 @@ public final class Cluster implements AutoCloseable {
         for (String name : zooKeepers()) {
             List<String> settings = new ArrayList<>(List.of("initLimit=10", "syncLimit=4"));
             for (String peer : zooKeepers()) {
-                // What a server tells the others of its address is this name, which to them is that of their line to
-                // it.
+                // A server advertises this name, which each peer resolves to its own proxy for that server.
                 settings.add("server." + number(peer) + "=" + peer + ":"
                         + serverPorts.get(peer)[1] + ":" + serverPorts.get(peer)[2]);
             }
@@ -197,7 +196,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** A hosts file in which the party itself is at the usual address, and each other one where the line to it begins. */
+    /** Writes a hosts file that resolves the party's own name to 127.0.0.1, and each peer to the proxy for that peer. */
     private Path hosts(String party, List<String> all, int net) throws IOException {
         List<String> hosts = new ArrayList<>(List.of("127.0.0.1 localhost"));
         for (String peer : all) {
@@ -290,7 +289,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     private String databaseUrl() {
-        // A writer that was stopped holds its lock: nobody waits for it for long.
+        // A paused writer keeps its lock, so other writers use a short lock timeout.
         return "jdbc:h2:tcp://127.0.0.1:" + databasePort + "/./campaign;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=1000;USER=sa";
     }
 
@@ -308,7 +307,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** What the register holds. */
+    /** Returns all committed writes in commit order. */
     public List<History.Row> rows() {
         List<History.Row> rows = new ArrayList<>();
         try (Connection connection = DriverManager.getConnection(databaseUrl());
@@ -329,7 +328,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Which node is master by its own word, the newest epoch's if there are several. */
+    /** Returns the node that reports being master. If several do, returns the node with the highest epoch. */
     Optional<String> master() {
         String master = null;
         long newest = 0;
@@ -343,30 +342,30 @@ public final class Cluster implements AutoCloseable {
         return Optional.ofNullable(master);
     }
 
-    /** Whether it runs and has started. */
+    /** Returns whether the node has started and responds. */
     boolean answers(String node) {
         return ask(node, "/campaign/held").isPresent();
     }
 
-    /** What is missing to full health; empty when nothing is. */
+    /** Returns the reasons why the cluster is not healthy, or an empty list. */
     public List<String> complaints() {
         List<String> complaints = new ArrayList<>();
         Set<String> masters = new HashSet<>();
         for (String node : nodes()) {
             Optional<String> report = ask(node, "/actuator/ha");
             if (report.isEmpty()) {
-                complaints.add(node + " does not answer");
+                complaints.add(node + " does not respond");
                 continue;
             }
             complaints.addAll(ClusterReport.complaints(node, report.get(), nodes(), masters));
         }
         if (masters.size() != 1) {
-            complaints.add("the nodes know these masters: " + masters);
+            complaints.add("the nodes do not agree on one master: " + masters);
         }
         return complaints;
     }
 
-    /** Everybody stops to call and to run, and ends in order. */
+    /** Stops the callers, waits for the calls in progress, and then stops all nodes gracefully. */
     public void stop() {
         nodes().forEach(node -> post(node, "/campaign/quiet"));
         Polling.until(Duration.ofSeconds(20), () -> nodes().stream()
@@ -386,7 +385,7 @@ public final class Cluster implements AutoCloseable {
         http.post(nodePorts.get(node), path, "");
     }
 
-    /** Whether a node took the operator's command to promote another, or itself. */
+    /** Sends a promote command through the node {@code via}, and returns whether the command was accepted. */
     boolean promote(String via, String node) {
         return http.post(
                         nodePorts.get(via),

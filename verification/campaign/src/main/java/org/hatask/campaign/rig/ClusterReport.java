@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** What one node reports of the cluster, read for health. */
+/** Extracts the health problems from one node's cluster report. */
 final class ClusterReport {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -15,15 +15,15 @@ final class ClusterReport {
     private ClusterReport() {}
 
     /**
-     * @param node whose report it is
-     * @param masters gets the master and epoch that it reports
+     * @param node the node that produced the report
+     * @param masters receives the master and epoch named in the report
      */
     static List<String> complaints(String node, String report, List<String> expected, Set<String> masters) {
         JsonNode root;
         try {
             root = JSON.readTree(report);
         } catch (JsonProcessingException e) {
-            return List.of(node + " reports what is no JSON");
+            return List.of(node + " returned a report that is not valid JSON");
         }
         List<String> complaints = new ArrayList<>();
         JsonNode master = root.path("master");
@@ -31,7 +31,7 @@ final class ClusterReport {
             masters.add(master.path("id").asText() + " of epoch "
                     + master.path("epoch").asLong());
         } else {
-            complaints.add(node + " knows no master");
+            complaints.add(node + " reports no master");
         }
         List<String> up = new ArrayList<>();
         root.path("members").forEach(member -> {
@@ -41,12 +41,12 @@ final class ClusterReport {
             }
             String health = member.path("health").path("status").asText();
             if (!health.equals("UP")) {
-                complaints.add(node + " finds " + id + " " + health + ": "
+                complaints.add(node + " reports " + id + " as " + health + ": "
                         + member.path("health").path("reason").asText());
             }
         });
         if (!up.containsAll(expected)) {
-            complaints.add(node + " knows only " + up);
+            complaints.add(node + " reports only these members as UP: " + up);
         }
         return complaints;
     }

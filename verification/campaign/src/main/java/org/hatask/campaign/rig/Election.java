@@ -2,11 +2,11 @@ package org.hatask.campaign.rig;
 
 import java.util.List;
 
-/** How the nodes come by their master. */
+/** Selects how the master is chosen. */
 public enum Election {
     LEADER_LATCH("--ha.election.strategy=leader-latch"),
     LOWEST_NODE_ID("--ha.election.strategy=lowest-node-id"),
-    /** By an operator alone: the topology {@code master-slave}. */
+    /** Only an operator chooses the master, as in the topology {@code master-slave}. */
     OPERATOR("--ha.topology=master-slave");
 
     private final String argument;
@@ -15,7 +15,7 @@ public enum Election {
         this.argument = argument;
     }
 
-    /** For a node. */
+    /** Returns the command-line arguments for a node. */
     List<String> arguments() {
         return List.of(argument, "--management.endpoint.ha.access=unrestricted");
     }

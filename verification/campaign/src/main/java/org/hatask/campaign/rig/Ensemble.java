@@ -1,11 +1,11 @@
 package org.hatask.campaign.rig;
 
-/** By what the nodes coordinate, and where it is. */
+/** Selects the coordination store and where the store runs. */
 public enum Ensemble {
-    /** Three servers, processes of their own. */
+    /** Three ZooKeeper servers in separate processes. */
     EXTERNAL,
-    /** A peer of one quorum in each node's process: whatever happens to a node happens to its peer. */
+    /** One ZooKeeper server inside each node's process. Every fault of a node also affects its server. */
     EMBEDDED,
-    /** No ZooKeeper: a PostgreSQL, which takes the place of one server. */
+    /** One PostgreSQL server instead of ZooKeeper. The faults named after ZooKeeper apply to this server. */
     DATABASE
 }

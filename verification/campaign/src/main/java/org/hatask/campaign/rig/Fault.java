@@ -7,36 +7,36 @@ import java.util.Set;
 /**
  * One entry of a {@link Schedule}.
  *
- * @param at after the start of the campaign
- * @param length how long it lasts; after a kill or a stop, how long until the restart
- * @param onMaster whether it hits whoever is master then, instead of {@code target}
- * @param target number of the node or ZooKeeper server, from 1
- * @param other number of the node at the other end, never {@code target}
- * @param amount what the kind makes of it: milliseconds of delay, seconds of a clock's jump
+ * @param at the start of the fault, relative to the start of the campaign
+ * @param length the duration of the fault; for a kill or stop, the time until the restart
+ * @param onMaster whether the fault affects the current master instead of {@code target}
+ * @param target the number of the node or ZooKeeper server, starting at 1
+ * @param other the number of the node at the other end of a route; never equal to {@code target}
+ * @param amount depends on the kind: a delay in milliseconds, or a clock offset in seconds
  */
 public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, int target, int other, int amount) {
 
-    /** What happens. */
+    /** The kinds of faults, each with its weight and its range of durations. */
     public enum Kind {
         /** kill -9, and a restart later. */
         KILL(6, 0, 8),
-        /** SIGSTOP, and SIGCONT later: shorter and longer than a session. */
+        /** SIGSTOP, and SIGCONT later. The pause may be shorter or longer than the session timeout. */
         PAUSE(8, 1, 10),
         /** SIGTERM, and a restart later. */
         TERMINATE(4, 0, 6),
-        /** The process's clock jumps, and back later. */
+        /** The wall clock of the process jumps, and jumps back later. */
         CLOCK(4, 2, 10),
-        /** Nothing passes between two nodes. */
+        /** All traffic between two nodes is blocked. */
         CUT(4, 1, 10),
-        /** Nothing passes from one node to another; the other way it does. */
+        /** Traffic from one node to another is blocked in one direction only. */
         CUT_ONE_WAY(4, 1, 10),
         /** Delay and loss between two nodes. */
         SLOW(3, 2, 10),
         /** Delay and loss between a node and all ZooKeeper servers. */
         ZOOKEEPER_SLOW(3, 2, 10),
-        /** A node is cut off from all ZooKeeper servers, from nothing else; where they are embedded, from all other nodes. */
+        /** A node is cut off from all ZooKeeper servers. With embedded servers, this also cuts the node off from all other nodes. */
         ZOOKEEPER_CUT(6, 1, 10),
-        /** A node hears ZooKeeper, ZooKeeper does not hear it. */
+        /** Traffic from a node to ZooKeeper is blocked, but traffic from ZooKeeper still arrives. */
         ZOOKEEPER_CUT_ONE_WAY(3, 1, 10),
         /** A ZooKeeper server is cut off from the others, and the node reaches that one only. */
         ZOOKEEPER_MINORITY(6, 2, 12),
@@ -44,11 +44,11 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         ZOOKEEPER_KILL(3, 0, 5),
         /** kill -9 of all ZooKeeper servers, and a restart later. */
         ZOOKEEPER_RESTART(1, 0, 5),
-        /** All other nodes are refused by a node that lives: as if its process were gone. */
+        /** A live node refuses connections from all other nodes, so its process appears to be dead. */
         REJECT(4, 1, 8),
-        /** The same, and the node is cut off from ZooKeeper too, which could have told it that it was deposed. */
+        /** Like {@link #REJECT}, but the node is also cut off from ZooKeeper and cannot detect that it was deposed. */
         FALSE_CRASH(3, 3, 8),
-        /** An operator promotes a node, whoever is master. */
+        /** An operator promotes a node that is not the master. */
         PROMOTE(10, 0, 1);
 
         private static final Set<Kind> OF_SERVERS = EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);
@@ -63,7 +63,7 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
             this.mostSeconds = mostSeconds;
         }
 
-        /** Those that make sense. */
+        /** Returns the kinds that apply to the given setup. */
         static Set<Kind> of(Election election, Ensemble ensemble) {
             Set<Kind> kinds = EnumSet.allOf(Kind.class);
             if (election != Election.OPERATOR) {

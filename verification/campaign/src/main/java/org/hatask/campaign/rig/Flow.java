@@ -7,8 +7,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * What one party's packets to another meet. TCP does not lose bytes: a cut holds them back until it is healed, and so does, for
- * the time of a retransmission, a loss. Its lock guards the state.
+ * Simulates the network conditions in one direction between two processes. TCP does not lose bytes, so a cut delays them until
+ * the cut is healed, and packet loss delays them by a retransmission. {@code lock} guards the state.
  */
 final class Flow {
 
@@ -26,7 +26,7 @@ final class Flow {
         this.random = new Random(seed);
     }
 
-    /** One more reason to let nothing through. */
+    /** Blocks all traffic. Cuts may overlap, and each needs its own {@link #heal}. */
     void cut() {
         lock.lock();
         try {
@@ -36,7 +36,7 @@ final class Flow {
         }
     }
 
-    /** One reason less. */
+    /** Removes one cut. */
     void heal() {
         lock.lock();
         try {
@@ -47,7 +47,7 @@ final class Flow {
         }
     }
 
-    /** From now on everything takes longer, and some of it has to be sent again. */
+    /** Adds a delay and packet loss to all traffic. */
     void slow(Duration by, double lost) {
         lock.lock();
         try {
@@ -59,7 +59,7 @@ final class Flow {
         }
     }
 
-    /** One slow-down ends; with the last one everything is fast again. */
+    /** Ends one slowdown. The delay and packet loss stop when the last slowdown has ended. */
     void fast() {
         lock.lock();
         try {
@@ -73,7 +73,7 @@ final class Flow {
         }
     }
 
-    /** Returns when what was sent would have arrived. */
+    /** Blocks until data that is sent now would have arrived. */
     void pass() throws InterruptedException {
         lock.lock();
         try {

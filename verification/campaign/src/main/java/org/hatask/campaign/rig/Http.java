@@ -8,13 +8,13 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Asks processes of this machine, with little patience. */
+/** An HTTP client with short timeouts for processes on this machine. */
 final class Http {
 
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(Duration.ofMillis(500)).build();
 
-    /** The answer, if there is a good one in time. */
+    /** Returns the response body, or empty if the request fails or times out. */
     Optional<String> get(int port, String path) {
         return send(HttpRequest.newBuilder(uri(port, path)));
     }

@@ -18,8 +18,8 @@ import org.hatask.support.Polling;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * Makes faults happen and takes each back when its time is over. One thread, on which everything happens, owns the state; so a
- * fault is done when the next one begins.
+ * Injects faults and reverts each fault after its duration. A single thread owns the state and performs all injections, so one
+ * injection is complete before the next starts.
  */
 public final class Injector implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class Injector implements AutoCloseable {
         return daemon;
     });
 
-    /** How to take it back, or that it was not possible. */
+    /** Either the action that reverts an injected fault, or the reason why the fault was skipped. */
     private sealed interface Result {}
 
     private record Injected(String what, Runnable undo) implements Result {}
@@ -49,7 +49,7 @@ public final class Injector implements AutoCloseable {
         this.timeline = timeline;
     }
 
-    /** Injects the faults at their times; returns when all are over and taken back. */
+    /** Injects the faults at their scheduled times, and waits until all have been reverted. */
     public void run(List<Fault> faults, Duration length) {
         long start = System.nanoTime();
         for (Fault fault : faults) {
@@ -67,7 +67,7 @@ public final class Injector implements AutoCloseable {
         return Map.copyOf(skipped);
     }
 
-    /** Those that are over. */
+    /** Returns the completed periods in which a node refused connections. */
     public List<History.Refusal> refusals() {
         return List.copyOf(refusals);
     }
@@ -142,18 +142,18 @@ public final class Injector implements AutoCloseable {
     private Result stop(String node, Consumer<JavaProcess> how) {
         JavaProcess child = cluster.child(node);
         if (!child.isAlive() || down.contains(node)) {
-            return new Skipped("it is down");
+            return new Skipped("the node is down");
         }
         if (othersUp(node) < leastUp()) {
-            return new Skipped("too few others are up");
+            return new Skipped("too few other nodes are up");
         }
         how.accept(child);
         down.add(node);
         return new Injected(node, () -> {
-            // Who was paused when it was told to stop has not heard of it.
+            // A paused process handles SIGTERM only after it is resumed.
             child.resume();
             if (!child.waitFor(Duration.ofSeconds(15))) {
-                timeline.add(node + " does not stop in order: killed");
+                timeline.add(node + " did not stop gracefully and is killed");
                 child.kill();
             }
             child.start();
@@ -161,13 +161,13 @@ public final class Injector implements AutoCloseable {
         });
     }
 
-    /** With fewer, a campaign would test how one node gets on alone, or how a quorum does without its majority. */
+    /** Returns how many nodes must stay up. With fewer, the campaign would test a single node, or a quorum without a majority. */
     private int leastUp() {
         int nodes = cluster.nodes().size();
         return cluster.setup().ensemble() == Ensemble.EMBEDDED ? nodes / 2 + 1 : Math.min(2, nodes - 1);
     }
 
-    /** Not those that are still starting, which takes long on a busy machine: nobody could take over. */
+    /** Counts the other nodes that respond. A node that is still starting cannot take over, and starts are slow on a busy machine. */
     private long othersUp(String node) {
         return cluster.nodes().stream()
                 .filter(other -> !other.equals(node) && cluster.answers(other))
@@ -177,7 +177,7 @@ public final class Injector implements AutoCloseable {
     private Result pause(String node) {
         JavaProcess child = cluster.child(node);
         if (!child.isRunning()) {
-            return new Skipped("it is paused or down");
+            return new Skipped("the node is paused or down");
         }
         child.pause();
         return new Injected(node, child::resume);
@@ -186,7 +186,7 @@ public final class Injector implements AutoCloseable {
     private Result clock(String node, int seconds) {
         Clock clock = cluster.clock(node);
         if (!clock.canShift()) {
-            return new Skipped("there is no C compiler to make a shifted clock");
+            return new Skipped("shifting the clock needs a C compiler");
         }
         clock.shift(seconds);
         return new Injected(node + " by " + seconds + " s", () -> clock.shift(0));
@@ -204,18 +204,18 @@ public final class Injector implements AutoCloseable {
     }
 
     private static Result slow(String what, List<Flow> flows, int millis) {
-        // From a slow line with few losses to a fast one with many.
+        // Combine a short delay with high packet loss, and a long delay with low packet loss.
         double loss = millis < 100 ? 0.25 : 0.05;
         flows.forEach(flow -> flow.slow(Duration.ofMillis(millis), loss));
         return new Injected(
                 what + " by " + millis + " ms and " + Math.round(loss * 100) + " %", () -> flows.forEach(Flow::fast));
     }
 
-    /** The node keeps the server it is connected to, which loses the others. */
+    /** Cuts off the node and its current ZooKeeper server from the other servers. */
     private Result minority(String node) {
         Optional<String> connected = cluster.zooKeeperOf(node);
         if (connected.isEmpty()) {
-            return new Skipped("it has no connection to ZooKeeper");
+            return new Skipped("the node has no connection to ZooKeeper");
         }
         String server = connected.get();
         List<Flow> flows = cluster.zooKeepersBeyond(server).stream()
@@ -226,7 +226,7 @@ public final class Injector implements AutoCloseable {
 
     private Result killServers(List<String> servers) {
         if (servers.stream().anyMatch(down::contains)) {
-            return new Skipped("one of them is down");
+            return new Skipped("one of the servers is down");
         }
         servers.forEach(server -> cluster.server(server).kill());
         down.addAll(servers);
@@ -252,7 +252,7 @@ public final class Injector implements AutoCloseable {
         });
     }
 
-    /** Returns what ends it. */
+    /** Makes the routes refuse connections, and returns the action that reverts this. */
     private Runnable refuse(List<ProxiedRoute> lines) {
         long from = System.nanoTime();
         lines.forEach(ProxiedRoute::reject);
@@ -262,20 +262,20 @@ public final class Injector implements AutoCloseable {
         };
     }
 
-    /** A node that is well and not master, by a command to another one that is well, or to itself. */
+    /** Promotes a running node that is not the master. The command goes to a running worker, which may be the same node. */
     private Result promote(String preferred) {
         String master = cluster.master().orElse("nobody");
         List<String> well = cluster.nodes().stream()
                 .filter(node -> !node.equals(master) && cluster.child(node).isRunning())
                 .toList();
         if (well.isEmpty()) {
-            return new Skipped("no other node is well");
+            return new Skipped("no other node is running");
         }
         String promoted = well.contains(preferred) ? preferred : well.get(0);
         String via = well.get(well.size() - 1);
         return cluster.promote(via, promoted)
                 ? new Injected(promoted + " at " + via, () -> {})
-                : new Skipped(via + " refused to promote " + promoted + ", or did not answer");
+                : new Skipped(via + " refused to promote " + promoted + ", or did not respond");
     }
 
     @Override

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.hatask.support.Polling;
 
-/** All lines between nodes, ZooKeeper servers and each other, and what their packets meet. */
+/** Holds the proxied routes between all nodes and coordination servers, and the {@link Flow} for each direction. */
 final class Network implements AutoCloseable {
 
     private final long seed;
@@ -21,7 +21,7 @@ final class Network implements AutoCloseable {
     private final List<Line> lines = new ArrayList<>();
     private volatile boolean closed;
 
-    /** @param lives whether the process at its end lives */
+    /** @param lives returns whether the target process is alive */
     private record Line(String from, String to, ProxiedRoute proxy, BooleanSupplier lives) {}
 
     Network(long seed) {
@@ -35,7 +35,7 @@ final class Network implements AutoCloseable {
         return proxy;
     }
 
-    /** Begins to close the doors before which nobody listens, and to open them again. */
+    /** Starts a thread that makes each proxy listen only while the proxy's target listens. */
     void watchDoors() {
         Thread thread = new Thread(this::keepDoors, "doors");
         thread.setDaemon(true);
@@ -50,7 +50,7 @@ final class Network implements AutoCloseable {
                 if (!line.lives().getAsBoolean()) {
                     proxy.targetListens(false);
                 } else if (!proxy.targetListens()) {
-                    // Only then: a server takes every connection for a peer's.
+                    // Probe only while the target is down, because a server treats every connection as a peer.
                     proxy.targetListens(known.computeIfAbsent(proxy.target(), Network::listens));
                 }
             }
@@ -58,7 +58,7 @@ final class Network implements AutoCloseable {
         }
     }
 
-    /** A paused process listens too: the kernel does it for it. */
+    /** Returns whether the target accepts connections. The kernel accepts them for a paused process too. */
     private static boolean listens(InetSocketAddress target) {
         try (Socket socket = new Socket()) {
             socket.connect(target, 200);
@@ -72,7 +72,7 @@ final class Network implements AutoCloseable {
         return flows.computeIfAbsent(from + ">" + to, name -> new Flow(seed * 31 + name.hashCode()));
     }
 
-    /** Both directions. */
+    /** Returns the flows of both directions. */
     Stream<Flow> between(String one, String other) {
         return Stream.of(flow(one, other), flow(other, one));
     }

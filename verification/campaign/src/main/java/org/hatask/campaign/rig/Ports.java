@@ -2,7 +2,7 @@ package org.hatask.campaign.rig;
 
 import java.net.InetSocketAddress;
 
-/** Ports of the loopback interface. */
+/** Creates addresses on the loopback interface. */
 final class Ports {
 
     private Ports() {}

@@ -4,18 +4,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.hatask.support.jdbc.DatabaseServer;
 
-/** A PostgreSQL of the campaign's own. Its monitor guards the state. */
+/** The PostgreSQL server that the nodes use for coordination. The monitor guards the state. */
 final class PostgreSql implements Server {
 
     private final DatabaseServer server;
     private boolean alive = true;
 
-    /** Returns when it answers. */
+    /** Starts the server and waits until it accepts connections. */
     PostgreSql() {
         try {
             server = DatabaseServer.postgreSql();
         } catch (Exception e) {
-            throw new IllegalStateException("PostgreSQL does not start: " + e.getMessage(), e);
+            throw new IllegalStateException("PostgreSQL failed to start: " + e.getMessage(), e);
         }
     }
 
@@ -56,7 +56,7 @@ final class PostgreSql implements Server {
         try {
             server.close();
         } catch (Exception e) {
-            throw new IllegalStateException("PostgreSQL does not end", e);
+            throw new IllegalStateException("PostgreSQL failed to stop", e);
         }
     }
 }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hatask.support.process.JavaProcess;
 
-/** Looks into processes from outside, so that what is measured does not measure itself. Needs the JDK's {@code jcmd}. */
+/** Measures processes from the outside, so that measuring does not affect the result. Needs the JDK's {@code jcmd}. */
 final class Probe {
 
     private static final Pattern OF_CLASS = Pattern.compile("\\s*\\d+:\\s+(\\d+)\\s+\\d+\\s+(\\S+).*");
@@ -23,10 +23,10 @@ final class Probe {
 
     private Probe() {}
 
-    /** Empty when the process is no more. */
+    /** Measures a JVM. Returns empty if the process has exited. */
     static Optional<Reading> jvm(JavaProcess child) {
         long pid = child.pid();
-        // What waits for its finalizer is no more, though the first collection leaves it.
+        // Objects that await finalization are garbage, but survive the first collection.
         jcmd(pid, "GC.run");
         jcmd(pid, "GC.run_finalization");
         List<String> histogram = jcmd(pid, "GC.class_histogram");
@@ -55,7 +55,7 @@ final class Probe {
             }
         }
         if (bytes < 0) {
-            throw new IllegalArgumentException("jcmd GC.class_histogram answered without a total: "
+            throw new IllegalArgumentException("jcmd GC.class_histogram returned no total: "
                     + String.join(" ", histogram.subList(0, Math.min(5, histogram.size()))));
         }
         return new Reading(bytes, threads, files, instances);
@@ -92,7 +92,7 @@ final class Probe {
         }
     }
 
-    /** What a ZooKeeper server says of itself, {@code zk_watch_count} and the like. */
+    /** Returns the statistics of a ZooKeeper server, such as {@code zk_watch_count}. */
     static Map<String, Long> zooKeeper(int clientPort) {
         try (Socket socket = new Socket()) {
             socket.connect(Ports.loopback(clientPort), 2_000);
@@ -106,7 +106,7 @@ final class Probe {
                     .forEach(parts -> figures.put(parts[0], Long.parseLong(parts[1])));
             return figures;
         } catch (IOException e) {
-            throw new UncheckedIOException("ZooKeeper does not answer", e);
+            throw new UncheckedIOException("ZooKeeper does not respond", e);
         }
     }
 }

@@ -3,11 +3,11 @@ package org.hatask.campaign.rig;
 import java.util.Map;
 
 /**
- * What a process holds at a moment.
+ * The resource usage of a process at one moment.
  *
- * @param heapBytes what a full collection left
- * @param threads all of them, the JVM's too
- * @param files open file descriptors, sockets among them
- * @param instances what a full collection left, by name of the class
+ * @param heapBytes the heap in use after a full garbage collection
+ * @param threads the number of threads, including the JVM's own
+ * @param files the number of open file descriptors, including sockets
+ * @param instances the number of live objects by class name
  */
 public record Reading(long heapBytes, long threads, long files, Map<String, Long> instances) {}

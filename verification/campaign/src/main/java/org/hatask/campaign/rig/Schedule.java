@@ -7,16 +7,16 @@ import java.util.Random;
 import java.util.Set;
 import org.hatask.campaign.rig.Fault.Kind;
 
-/** Faults in the order of their time: the same seed, length and setup make the same schedule. */
+/** Generates the faults in chronological order. The same seed, length, setup and profile produce the same schedule. */
 public final class Schedule {
 
     private static final int ZOOKEEPER_SERVERS = 3;
 
     /** How faults are chosen. */
     public enum Profile {
-        /** All kinds, by their weights, every 1.5 to 5 s. */
+        /** All kinds, chosen by weight, every 1.5 to 5 s. */
         ALL,
-        /** Pauses longer than a session, nine of ten of the master: what the mutations are looked for with. */
+        /** Only pauses longer than the session timeout; nine in ten affect the master. Used to detect the mutations. */
         PAUSES
     }
 

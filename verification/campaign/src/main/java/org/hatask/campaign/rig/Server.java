@@ -2,13 +2,13 @@ package org.hatask.campaign.rig;
 
 import org.hatask.support.process.JavaProcess;
 
-/** What the nodes coordinate by, in processes of its own that can be killed under them. */
+/** A coordination server that runs in separate processes, so that the campaign can kill the server. */
 interface Server extends AutoCloseable {
 
-    /** Does nothing when it runs. Returns before it answers. */
+    /** Starts the server unless it is running. May return before the server accepts connections. */
     void start();
 
-    /** SIGKILL for all of it at once. What it has written stays. */
+    /** Sends SIGKILL to all processes of the server. Stored data is kept. */
     void kill();
 
     boolean isAlive();

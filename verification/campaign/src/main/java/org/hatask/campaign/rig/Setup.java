@@ -1,11 +1,11 @@
 package org.hatask.campaign.rig;
 
 /**
- * What is under test.
+ * The configuration of the cluster under test.
  *
- * @param nodes how many nodes
- * @param election how they come by their master
- * @param ensemble where ZooKeeper is
- * @param mutation what is broken on purpose; {@code none} for nothing
+ * @param nodes the number of nodes
+ * @param election how the master is chosen
+ * @param ensemble the coordination store
+ * @param mutation the deliberate defect, or {@code none}
  */
 public record Setup(int nodes, Election election, Ensemble ensemble, String mutation) {}

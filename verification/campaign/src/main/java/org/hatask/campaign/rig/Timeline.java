@@ -3,7 +3,7 @@ package org.hatask.campaign.rig;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** What the campaign did to the cluster, with the same clock as the nodes' own lines. Thread-safe. */
+/** Records the campaign's actions, with the same monotonic clock as the nodes' events. Thread-safe. */
 public final class Timeline {
 
     /** @param nanos monotonic time */

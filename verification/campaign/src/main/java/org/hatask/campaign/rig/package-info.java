@@ -1,2 +1,2 @@
-/** Processes, the network between them, and the faults that happen to both. */
+/** Starts the processes under test, simulates the network between them, and injects faults into both. */
 package org.hatask.campaign.rig;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 
-/** Whether the nodes still come and go and call: without that, everything is flat. */
+/** Tracks whether restarts and calls continue. Without them, flat resource usage would prove nothing. */
 final class Progress {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -16,7 +16,7 @@ final class Progress {
     private long kills;
     private long failures;
 
-    /** @param reports of the steady nodes */
+    /** @param reports the cluster reports of the steady nodes */
     void add(long restartsSoFar, long killsSoFar, List<String> reports) {
         restarts.add(restartsSoFar);
         kills = killsSoFar;
@@ -42,7 +42,7 @@ final class Progress {
         try {
             return JSON.readTree(report);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a node reports what is no JSON", e);
+            throw new IllegalStateException("a node returned a report that is not valid JSON", e);
         }
     }
 
@@ -66,13 +66,13 @@ final class Progress {
         return epochs.last();
     }
 
-    /** Between the middle of the second quarter and that of the last: what a trend had the time to grow with. */
+    /** Returns the number of restarts between the middles of the second and the last quarter, which a {@link Trend} compares. */
     long restartsJudged() {
         int size = restarts.values().size();
         return restarts.values().get(size - 1 - size / 8) - restarts.values().get(size * 3 / 8);
     }
 
-    /** Whether nodes came and went, and calls were made, to the end. */
+    /** Returns whether restarts and calls continued in the last quarter. */
     boolean wentOn() {
         return grewInLastQuarter(restarts) && grewInLastQuarter(calls);
     }

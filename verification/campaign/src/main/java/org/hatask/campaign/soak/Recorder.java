@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.campaign.rig.Reading;
 
-/** Takes readings down as series. A class that was not there at first has been there zero times. */
+/** Collects measurements into time series. A class that appears late gets zeros for the earlier samples. */
 final class Recorder {
 
-    /** Classes that this library has instances of for a link, a node or a call: its own and those it makes of libraries. */
+    /** The packages of classes that HA Task instantiates per link, node or call, including classes of libraries. */
     private static final List<String> OURS = List.of(
             "org.hatask.",
             "org.apache.curator.",
@@ -21,7 +21,7 @@ final class Recorder {
             "org.apache.tomcat.websocket.",
             "io.github.resilience4j.");
 
-    /** What nobody looks at unless it is many. */
+    /** Other classes are tracked only after they reach this number of instances. */
     private static final long MANY = 50;
 
     static final String HEAP = "heap";

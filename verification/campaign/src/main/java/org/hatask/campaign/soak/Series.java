@@ -3,14 +3,14 @@ package org.hatask.campaign.soak;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What was counted of one thing in one process, in the order of time. */
+/** The values of one metric of one process, in chronological order. */
 record Series(String process, String what, Kind kind, List<Long> values) {
 
-    /** How much it may grow and still count as flat. */
+    /** Defines how much a series may grow and still count as flat. */
     enum Kind {
-        /** Bytes that a full collection left. */
+        /** The heap in use after a full garbage collection, in bytes. */
         HEAP(5, 1 << 20),
-        /** Instances, threads, descriptors: some calls and starts are always under way. */
+        /** Instances, threads or file descriptors. These vary, because some calls and starts are always in progress. */
         COUNT(10, 8);
 
         private final int percent;

@@ -7,7 +7,7 @@ import org.hatask.campaign.RunDirectory;
 import org.hatask.campaign.rig.ChurnedCluster;
 import org.hatask.support.Polling;
 
-/** One soak: start, churn and measure for as long as it takes, stop, judge. */
+/** Runs one soak test: restarts nodes and measures resource usage for the given time, then checks for growth. */
 public final class Soak {
 
     private final SoakOptions options;
@@ -53,7 +53,7 @@ public final class Soak {
                 sample(cluster, recorder, progress);
                 long now = System.nanoTime();
                 table.row(Duration.ofNanos(now - start), progress);
-                // On a busy machine a sample takes longer than the time between two.
+                // On a busy machine, taking a sample can last longer than the interval.
                 next = Math.max(next + options.interval().toNanos(), now);
             }
         }

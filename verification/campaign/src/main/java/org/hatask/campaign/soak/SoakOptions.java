@@ -10,12 +10,14 @@ import org.hatask.campaign.RunDirectory;
 import org.hatask.campaign.rig.Election;
 
 /**
- * @param length how long is measured
- * @param steady how many nodes stay
- * @param election how they choose a master; with {@code lowest-node-id}, every node that comes or goes changes it
- * @param seed for when nodes end, and how
- * @param directory for logs; that of a run that found nothing is deleted
- * @param keep whether it stays all the same
+ * The command-line options of a soak test.
+ *
+ * @param length the duration of the measurement
+ * @param steady the number of nodes that are never restarted
+ * @param election how the master is chosen; with {@code lowest-node-id}, restarts change the master
+ * @param seed determines when and how nodes are stopped
+ * @param directory receives the logs; deleted after a run without findings
+ * @param keep whether to keep the directory even without findings
  */
 record SoakOptions(Duration length, int steady, Election election, long seed, Path directory, boolean keep) {
 
@@ -30,7 +32,7 @@ record SoakOptions(Duration length, int steady, Election election, long seed, Pa
 
     SoakOptions {
         require(length.toSeconds() >= 30, "--seconds", length.toSeconds(), "at least 30");
-        // Nobody is there to promote.
+        // The soak test sends no promote commands.
         require(
                 election != Election.OPERATOR,
                 "--election",
@@ -51,7 +53,7 @@ record SoakOptions(Duration length, int steady, Election election, long seed, Pa
                 given.flag("keep"));
     }
 
-    /** Sixty in all, but no more often than every two seconds. */
+    /** Returns the sampling interval: a sixtieth of the length, but at least two seconds. */
     Duration interval() {
         Duration interval = length.dividedBy(SAMPLES);
         return interval.compareTo(SHORTEST_INTERVAL) < 0 ? SHORTEST_INTERVAL : interval;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Prints a row for each sample, and the judgement. */
+/** Prints a row for each sample, and the verdict. */
 final class SoakTable {
 
     private static final List<String> COLUMNS = List.of(HEAP, THREADS, FILES, LINKS, BREAKERS, CLIENT_WATCHERS);
@@ -30,7 +30,7 @@ final class SoakTable {
     void row(Duration at, Progress progress) {
         if (!headed) {
             headed = true;
-            out.println("\nOf each process: heap in MiB/threads/files/links/breakers/watchers of its ZooKeeper client");
+            out.println("\nPer process: heap in MiB/threads/files/links/breakers/ZooKeeper client watchers");
             out.printf(
                     "| time | restarts (kill -9) | epoch | calls (failed) | %s | ZooKeeper: watches/sessions/znodes |%n",
                     String.join(" | ", recorder.processes()));
@@ -67,18 +67,18 @@ final class SoakTable {
     }
 
     void verdict(Verdict verdict, Progress progress) {
-        out.printf("%n| process | what | second quarter | last quarter | may grow by | |%n|---|---|---|---|---|---|%n");
+        out.printf(
+                "%n| process | metric | second quarter | last quarter | may grow by | |%n|---|---|---|---|---|---|%n");
         verdict.figures().forEach(trend -> trend(trend, trend.isFlat() ? "flat" : "GREW"));
         verdict.classes().forEach(trend -> trend(trend, "GREW"));
-        verdict.bounded().forEach(trend -> trend(trend, "has a bound"));
+        verdict.bounded().forEach(trend -> trend(trend, "bounded"));
         if (!verdict.others().isEmpty()) {
             out.printf("%nOther classes that grew, for information:%n");
             verdict.others().forEach(trend -> trend(trend, "more"));
         }
         if (!verdict.proves()) {
             out.println(
-                    "\nNodes did not come and go, or nobody called, in the last quarter, or a figure was always zero: "
-                            + "nothing is proved.");
+                    "\nThe result is inconclusive: the last quarter had no restarts or no calls, or a metric was always zero.");
         }
         out.printf(
                 "%n%s over %d restarts between the middles of the two quarters; %d restarts in all, %d calls%n",

@@ -3,21 +3,22 @@ package org.hatask.campaign.soak;
 import java.util.List;
 
 /**
- * The second quarter of a series against the last one. The first is left out: pools fill and classes are loaded.
+ * Compares the second quarter of a series with the last. The first quarter is ignored, because pools fill and classes load
+ * then.
  *
- * @param before in the second quarter
- * @param after in the last quarter
+ * @param before the median of the second quarter
+ * @param after the median of the last quarter
  */
 record Trend(Series series, long before, long after) {
 
     static final int FEWEST_VALUES = 8;
 
-    /** By the medians, which single values do not move: the collector skips a collection now and then. */
+    /** Uses medians to ignore outliers, which occur when the JVM skips a requested garbage collection. */
     static Trend of(Series series) {
         List<Long> values = series.values();
         int size = values.size();
         if (size < FEWEST_VALUES) {
-            throw new IllegalArgumentException(size + " values are too few to tell a trend");
+            throw new IllegalArgumentException(size + " values are too few to compute a trend");
         }
         return new Trend(
                 series,

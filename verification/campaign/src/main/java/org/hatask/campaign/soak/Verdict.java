@@ -7,23 +7,25 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * @param figures heap, threads and the like, of every process
- * @param classes those of ours that grew and have no bound
- * @param bounded those of ours that grew and have one, which they have not reached
- * @param others classes of whomever that grew most, to see what a growing heap holds
- * @param proves whether nodes came and went, and calls were made, to the end, and something was counted
+ * The result of a soak test.
+ *
+ * @param figures the trends of heap, threads and other metrics of every process
+ * @param classes tracked classes that grew and have no bound, or exceeded their bound
+ * @param bounded tracked classes that grew within their bound
+ * @param others the other classes that grew most; these help to explain a growing heap
+ * @param proves whether restarts and calls continued to the end, and every metric was observed
  */
 record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, List<Trend> others, boolean proves) {
 
     private static final int OTHERS_SHOWN = 15;
 
     /**
-     * What is kept on purpose of every process that ever called, so that a question about an old call gets no wrong answer; and
-     * the most that is kept of it.
+     * The instance limits of classes that grow by design. A node remembers former callers, so that a query about an old call
+     * does not get a wrong response.
      */
     private static final Map<String, Long> BOUNDS = Map.of(
-            "org.hatask.internal.link.ServedCalls$Forgotten", 10_000L,
-            "org.hatask.internal.link.Handshake$Peer", 20_000L);
+            "org.hatask.internal.link.ServedCalls$EvictionWatermarks", 10_000L,
+            "org.hatask.internal.link.Handshake$PeerId", 20_000L);
 
     static Verdict of(Recorder recorder, Progress progress) {
         List<Trend> classes = new ArrayList<>();
@@ -47,7 +49,7 @@ record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, Li
                 progress.wentOn() && allWereCounted(recorder.figures()));
     }
 
-    /** Whether each thing was seen somewhere. */
+    /** Returns whether every metric was above zero at least once. A metric that is always zero may name a renamed class. */
     private static boolean allWereCounted(List<Series> figures) {
         return figures.stream().collect(Collectors.groupingBy(Series::what)).values().stream()
                 .allMatch(same -> same.stream()

@@ -1,2 +1,2 @@
-/** Whether memory, threads and the like stay flat while nodes come and go. */
+/** The soak test, which checks that memory, threads and other resources do not grow while nodes are restarted. */
 package org.hatask.campaign.soak;

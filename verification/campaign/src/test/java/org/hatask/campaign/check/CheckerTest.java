@@ -12,7 +12,7 @@ class CheckerTest {
     private static final String B = "n2-200";
     private static final String CRASH = "the_process_of_n1_is_gone,_as_seen_by_n2_and_n3";
 
-    /** Two masters one after the other, each with a write that was called, made and acknowledged. */
+    /** Returns a history with two successive masters, each with one acknowledged write. */
     private static Past orderly() {
         return new Past()
                 .alive(A, 0, 6_000)

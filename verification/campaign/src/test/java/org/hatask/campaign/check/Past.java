@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A history made up line by line. Times are in milliseconds. */
+/** Builds a history event by event. Times are in milliseconds. */
 final class Past {
 
     private final Map<String, List<Event>> processes = new TreeMap<>();
@@ -16,7 +16,7 @@ final class Past {
     private final List<History.Refusal> refusals = new ArrayList<>();
     private @Nullable Duration health = Duration.ofMillis(500);
 
-    /** Signs of life every 50 ms. */
+    /** Adds an {@code alive} event every 50 ms. */
     Past alive(String process, long from, long to) {
         for (long millis = from; millis <= to; millis += 50) {
             event(process, millis, "alive");

@@ -117,7 +117,7 @@ class ProxiedRouteTest {
     @Test
     void theDoorClosesWhenTheTargetRefuses() throws IOException {
         server.close();
-        there.cut(); // Else the reset may come before the dialling has returned.
+        there.cut(); // The cut prevents the reset from arriving before the connect has returned.
         try (Socket client = dial()) {
             there.heal();
             assertThatThrownBy(() -> {

@@ -68,7 +68,7 @@ class TrendTest {
     @Test
     void aFewValuesTellNothing() {
         assertThatThrownBy(() -> Trend.of(series(Kind.COUNT, 7, minute -> 1)))
-                .hasMessage("7 values are too few to tell a trend");
+                .hasMessage("7 values are too few to compute a trend");
     }
 
     @Test

@@ -10,7 +10,7 @@ import org.hatask.campaign.rig.ChurnedCluster;
 import org.hatask.campaign.rig.Reading;
 import org.junit.jupiter.api.Test;
 
-/** Each test is a soak of sixty readings in which all but one thing stays as it is. */
+/** Each test simulates a soak test of sixty samples and varies one aspect. */
 class VerdictTest {
 
     private final Map<String, LongUnaryOperator> instances = new HashMap<>(Map.of(
@@ -111,11 +111,11 @@ class VerdictTest {
 
     @Test
     void whatHasABoundMayGrowUpToIt() {
-        instances.put("org.hatask.internal.link.ServedCalls$Forgotten", minute -> 100 * minute);
+        instances.put("org.hatask.internal.link.ServedCalls$EvictionWatermarks", minute -> 100 * minute);
         assertThat(verdict().bounded()).hasSize(2);
         assertThat(verdict().isFlat()).isTrue();
 
-        instances.put("org.hatask.internal.link.ServedCalls$Forgotten", minute -> 400 * minute);
+        instances.put("org.hatask.internal.link.ServedCalls$EvictionWatermarks", minute -> 400 * minute);
         assertThat(verdict().classes()).hasSize(2);
         assertThat(verdict().isFlat()).isFalse();
     }

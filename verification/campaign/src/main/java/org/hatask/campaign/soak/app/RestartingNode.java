@@ -11,12 +11,12 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Nodes one after the other in one process, which starts them faster than processes start. Every other one has the same id again,
- * the others an id that never comes again, as pods have. What a node leaves behind when it is closed adds up here.
+ * Runs nodes one after another in one JVM, which is faster than starting processes. Every second node reuses the same id; the
+ * others get a new id, as pods do. Any resources that a closed node leaks accumulate in this JVM.
  */
 public final class RestartingNode {
 
-    /** For what a closed node still has to do. */
+    /** The time for a closed node to finish its asynchronous cleanup. */
     private static final int A_MOMENT_MILLIS = 1_000;
 
     private static final CountDownLatch NEVER = new CountDownLatch(1);
@@ -32,7 +32,7 @@ public final class RestartingNode {
         }
     }
 
-    /** A method of its own: when it has returned, no variable holds the node. */
+    /** Runs one node. This is a separate method, so that no local variable references the node afterwards. */
     private static Path runOne(String id, String[] args) throws InterruptedException {
         try (ConfigurableApplicationContext node = new SpringApplicationBuilder(SoakNode.class)
                 .registerShutdownHook(false)
@@ -43,7 +43,7 @@ public final class RestartingNode {
         }
     }
 
-    /** Between two nodes, while somebody wants to see what is left of all that have been. */
+    /** Pauses between two nodes while the soak test measures this JVM. */
     private static void holdStill(Path hold, Path held) throws Exception {
         if (Files.exists(hold)) {
             replaceLast();
@@ -56,7 +56,7 @@ public final class RestartingNode {
         }
     }
 
-    /** Spring Boot's logging keeps the environment of the last application, which keeps all of it: so the last one is an empty one. */
+    /** Starts an empty application, because Spring Boot's logging retains the last application through its environment. */
     private static void replaceLast() {
         new SpringApplicationBuilder(Object.class)
                 .web(WebApplicationType.NONE)

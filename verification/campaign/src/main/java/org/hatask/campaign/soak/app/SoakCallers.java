@@ -10,7 +10,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Threads that call all tasks in turn, until the node is closed. What comes of a call is told by the node's own figures. */
+/** Runs threads that call all tasks in turn until the node is closed. The node's own statistics count the results. */
 @Component
 class SoakCallers implements DisposableBean {
 
@@ -20,7 +20,7 @@ class SoakCallers implements DisposableBean {
     private final CountDownLatch quiet = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
 
-    /** A call that may throw what a task throws. */
+    /** A call of any task method. */
     private interface Call {
         void make(String text) throws Exception;
     }
@@ -58,7 +58,7 @@ class SoakCallers implements DisposableBean {
                 } catch (InterruptedException e) {
                     throw e;
                 } catch (Exception e) {
-                    // Nodes die all the time here.
+                    // Failures are expected, because nodes are killed continually.
                 }
             }
         } catch (InterruptedException e) {

@@ -5,7 +5,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** A node whose calls never end; it keeps nothing of them itself. */
+/** A node that makes calls continuously. The application itself retains no data about the calls. */
 @SpringBootApplication(exclude = DataSourceAutoConfiguration.class)
 @EnableScheduling
 public class SoakNode {

@@ -10,7 +10,7 @@ import org.hatask.Role;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** One task for each way that a call can take or end. */
+/** Provides one task for each way in which a call can be routed or can finish. */
 @Component
 class SoakTasks {
 
@@ -45,7 +45,7 @@ class SoakTasks {
         return CompletableFuture.completedFuture(text);
     }
 
-    /** Is cancelled every now and then. */
+    /** Sometimes exceeds its timeout and is cancelled. */
     @HaTask(name = "late", role = Role.ANY, timeout = "40ms")
     public String late(String text) throws InterruptedException {
         Thread.sleep(ThreadLocalRandom.current().nextInt(50));
@@ -54,7 +54,7 @@ class SoakTasks {
 
     @HaTask(name = "fails", role = Role.ANY, timeout = "4s", retry = @Retry(maxAttempts = 2, delay = "20ms"))
     public String fails(String text) {
-        throw new IllegalStateException("it always does");
+        throw new IllegalStateException("this task always fails");
     }
 
     @HaTask(name = "tick", role = Role.WORKER, timeout = "4s")

@@ -1,2 +1,2 @@
-/** The application of the soak's nodes. */
+/** The application that the nodes of the soak test run. */
 package org.hatask.campaign.soak.app;
