@@ -77,10 +77,10 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     }
 
     /** Returns the version in the manifest of the jar with this class; null without the class, or in a merged jar. */
-    static @Nullable String versionOf(String known) {
+    static @Nullable String versionOf(String className) {
         ClassLoader classes = HaVersions.class.getClassLoader();
-        return ClassUtils.isPresent(known, classes)
-                ? ClassUtils.resolveClassName(known, classes).getPackage().getImplementationVersion()
+        return ClassUtils.isPresent(className, classes)
+                ? ClassUtils.resolveClassName(className, classes).getPackage().getImplementationVersion()
                 : null;
     }
 
@@ -93,7 +93,7 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
      */
     static void check(String boot, Predicate<String> isPresent, @Nullable String cloudCommons) {
         SupportedVersion supported = Arrays.stream(SupportedVersion.values())
-                .filter(known -> boot.startsWith(known.boot + "."))
+                .filter(version -> boot.startsWith(version.boot + "."))
                 .findFirst()
                 .orElse(null);
         if (supported == null) {
@@ -101,7 +101,7 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
                     "HA Task does not support Spring Boot " + boot + ".",
                     "Use one of these: "
                             + Arrays.stream(SupportedVersion.values())
-                                    .map(known -> known.boot + " (with " + known.starter + ")")
+                                    .map(version -> version.boot + " (with " + version.starter + ")")
                                     .collect(Collectors.joining(", "))
                             + ".");
         }

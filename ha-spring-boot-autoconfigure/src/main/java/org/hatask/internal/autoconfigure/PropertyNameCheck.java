@@ -34,8 +34,8 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
         // Skip system properties and environment variables, as Spring Boot does. They may belong to other programs.
         UnboundElementsSourceFilter applicationSources = new UnboundElementsSourceFilter();
         ConfigurationPropertySources.get(environment).forEach(source -> {
-            if (source instanceof IterableConfigurationPropertySource known && applicationSources.apply(source)) {
-                known.stream().filter(HA::isAncestorOf).forEach(PropertyNameCheck::check);
+            if (source instanceof IterableConfigurationPropertySource iterable && applicationSources.apply(source)) {
+                iterable.stream().filter(HA::isAncestorOf).forEach(PropertyNameCheck::check);
             }
         });
         SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
@@ -75,14 +75,14 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
 
     /** Thrown for a property that HA Task does not have. */
     private static final class UnknownSettingException extends HaException {
-        UnknownSettingException(ConfigurationPropertyName property, List<Parameter> known) {
+        UnknownSettingException(ConfigurationPropertyName property, List<Parameter> validNames) {
             super(
                     "The property " + property + " has no effect: HA Task has no such property.",
                     "Correct or remove it, or give it another prefix if it belongs to your application. Valid"
                             + " names are: "
                             + String.join(
                                     ", ",
-                                    known.stream().map(PropertyNameCheck::name).toList())
+                                    validNames.stream().map(PropertyNameCheck::name).toList())
                             + ".",
                     null);
         }

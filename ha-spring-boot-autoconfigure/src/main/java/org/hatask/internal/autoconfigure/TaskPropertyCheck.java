@@ -36,8 +36,8 @@ final class TaskPropertyCheck {
      */
     static void check(Environment environment, Collection<String> tasks) {
         ConfigurationPropertySources.get(environment).forEach(source -> {
-            if (source instanceof IterableConfigurationPropertySource known) {
-                known.stream().filter(TASKS::isAncestorOf).forEach(property -> check(property, tasks));
+            if (source instanceof IterableConfigurationPropertySource iterable) {
+                iterable.stream().filter(TASKS::isAncestorOf).forEach(property -> check(property, tasks));
             }
         });
     }

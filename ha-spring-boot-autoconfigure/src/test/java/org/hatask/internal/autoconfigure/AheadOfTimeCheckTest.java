@@ -45,7 +45,7 @@ class AheadOfTimeCheckTest {
     }
 
     @Test
-    void anyOtherApplicationStartsAsEver() {
+    void otherConfigurationsStartNormally() {
         environment.withProperty("ha.topology", "primary-backup").withProperty("ha.standby", "cold");
 
         assertThatCode(this::process).doesNotThrowAnyException();

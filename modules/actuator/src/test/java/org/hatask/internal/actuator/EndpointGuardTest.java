@@ -25,9 +25,9 @@ class EndpointGuardTest {
 
     @ParameterizedTest
     @CsvSource({
-        "127.0.0.1, localhost:8080, ITS_OWN",
-        "127.0.0.1, 127.0.0.1, ITS_OWN",
-        "0:0:0:0:0:0:0:1, [::1]:8080, ITS_OWN",
+        "127.0.0.1, localhost:8080, ALLOW",
+        "127.0.0.1, 127.0.0.1, ALLOW",
+        "0:0:0:0:0:0:0:1, [::1]:8080, ALLOW",
         "10.0.0.1, 10.0.0.1:8080, NOT_FOUND",
         "10.0.0.1, localhost:8080, NOT_FOUND",
         "127.0.0.1, evil.example:8080, NOT_FOUND",
@@ -47,7 +47,7 @@ class EndpointGuardTest {
     }
 
     @Test
-    void aPageUnderANameOfItsOwnGivesNoOrdersWhereNobodyLogsIn() {
+    void anAnonymousCommandForAnUnknownHostIsForbidden() {
         assertThat(production.decide(command(false, "evil.example:8080"))).isEqualTo(AccessDecision.FORBIDDEN);
         assertThat(production.decide(command(false, null))).isEqualTo(AccessDecision.FORBIDDEN);
         for (String host : new String[] {"10.0.0.1:8080", "localhost:8080", "node1.ACME.example"}) {
@@ -56,7 +56,7 @@ class EndpointGuardTest {
     }
 
     @Test
-    void whoIsLoggedInOrOnlyReadsMayComeByAnyName() {
+    void authenticatedRequestsAndReadsMayUseAnyHost() {
         assertThat(production.decide(command(true, "public.example"))).isEqualTo(AccessDecision.ALLOW);
         assertThat(production.decide(reading("10.0.0.1", "public.example", "X-Forwarded-For")))
                 .isEqualTo(AccessDecision.ALLOW);

@@ -47,7 +47,7 @@ class GroupReporterTest {
     }
 
     @Test
-    void eachMasterIsShownWithHowMuchItLeadsAndWhenAndWhyItGotTheLastOfIt() {
+    void eachMasterIsReportedWithItsPartitionsAndLatestAssignment() {
         GroupReporter reporter = reporter(
                 new PartitionState(N1, 1, null, null),
                 new PartitionState(N2, 1, null, null),
@@ -70,7 +70,7 @@ class GroupReporterTest {
     }
 
     @Test
-    void whatAProcessLedThatIsGoneHasNoMaster() {
+    void thePartitionsOfADepartedNodeAreMasterless() {
         GroupReporter reporter =
                 reporter(new PartitionState(GONE, 1, null, null), new PartitionState(null, 2, null, null));
 

@@ -69,7 +69,7 @@ class RecentEventsTest {
     }
 
     @Test
-    void whatHappensIsToldInItsOrder() {
+    void eventsAreRecordedInOrder() {
         cluster.setMaster(new Master("n1", "a", 1, NOON, "first master"));
         members(n1, n2.withState(NodeState.DRAINING));
         members(n1);
@@ -86,7 +86,7 @@ class RecentEventsTest {
     }
 
     @Test
-    void whoTakesOverGroupsIsToldButNotWhatIsHandedOverAsPlanned() {
+    void takeoversAreRecordedButPlannedHandOversAreNot() {
         Leader first = new Leader("n1", "a", 1);
         Leader second = new Leader("n2", "b", 1);
         PartitionState led = new PartitionState(first, 1, null, null);
@@ -127,7 +127,7 @@ class RecentEventsTest {
     }
 
     @Test
-    void whatALinkSaidCountsWhereTheRecordWasMissed() {
+    void aShutdownAnnouncedOnlyOverALinkIsGraceful() {
         leaving.add("b");
         members(n1);
 

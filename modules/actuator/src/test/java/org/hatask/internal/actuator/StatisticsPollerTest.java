@@ -36,7 +36,7 @@ class StatisticsPollerTest {
             () -> now);
 
     @Test
-    void eachNodeIsAskedOnceASecondHoweverOftenSomebodyLooks() {
+    void eachNodeIsPolledAtMostOncePerSecond() {
         for (int look = 0; look < 15; look++) {
             assertThat(new ClusterStatistics(poller.poll(SIXTY)).totals())
                     .isEqualTo(new HaReport.CallTotals(420, 90, 60, 0, 240, 120));

@@ -244,7 +244,7 @@ class StatusEvaluatorTest {
     }
 
     @Test
-    void durableTasksThatWaitInVainAreToldWithWhatToDo() {
+    void pausedAndUnrunnableTasksAreReportedWithAdvice() {
         durable = new DurableStatus(
                 null,
                 Map.of("desk.confirm", 300L),
@@ -273,7 +273,7 @@ class StatusEvaluatorTest {
     }
 
     @Test
-    void whatIsAmissIsToldWithWhomAndSinceTheFirstOfIt() {
+    void warningsNameTheNodeAndTheStatusStartsWithTheEarliest() {
         departed = List.of(
                 new HaReport.DepartedNode("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartedNode("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
@@ -293,7 +293,7 @@ class StatusEvaluatorTest {
     }
 
     @Test
-    void aMasterThatIsNoMemberIsReachedByNoCallAndANodeThatHasNotJoinedIsAmiss() {
+    void aMasterThatIsNotAMemberIsAnOutageAndAJoiningNodeIsAWarning() {
         self = new HaReport.OwnNode("n1", "a", Role.WORKER, "JOINING", ADDRESS, NOON, 0);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "another", "UP", HEALTHY));
@@ -318,7 +318,7 @@ class StatusEvaluatorTest {
     }
 
     @Test
-    void whatHasNoRecordedBeginningCountsFromWhenItWasFirstSeen() {
+    void aConcernWithoutAStartTimeStartsWhenFirstSeen() {
         HaReport.MemberInfo n1 = member("n1", "a", "UP", HEALTHY);
         DurableStatus well = durable;
         for (int time = 0; time < 2; time++) {

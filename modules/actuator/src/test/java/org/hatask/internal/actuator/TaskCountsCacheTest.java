@@ -22,7 +22,7 @@ class TaskCountsCacheTest {
             now::get);
 
     @Test
-    void whoAsksAllTheTimeMakesTheStoreCountForATwentiethOfTheTimeAtTheMost() {
+    void countingTakesAtMostATwentiethOfTheTime() {
         for (int second = 0; second < 400; second++) {
             counts.get();
             now.addAndGet(Duration.ofSeconds(1).toNanos());

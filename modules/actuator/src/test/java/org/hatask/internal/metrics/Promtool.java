@@ -13,7 +13,7 @@ final class Promtool {
 
     private Promtool() {}
 
-    /** Returns whether the test should run. In a strict build, a missing tool fails the test instead of skipping it. */
+    /** Returns whether the test should run. In CI, a missing tool is a failure, not a reason to skip. */
     static boolean isAvailable() {
         return "true".equals(System.getenv("CI")) || find().isPresent();
     }

@@ -113,7 +113,7 @@ class TaskCountsRefresherTest {
     }
 
     @Test
-    void nobodyWaitsForAStoreThatHasFailed() {
+    void aScrapeDoesNotWaitAfterAFailedQuery() {
         down = true;
         pending();
         Duration shortest = Duration.ofDays(1);
