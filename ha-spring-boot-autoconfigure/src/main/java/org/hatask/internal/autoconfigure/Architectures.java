@@ -10,7 +10,7 @@ final class Architectures {
     static HaReport.Architecture of(HaProperties properties) {
         HaProperties.Topology topology = properties.topology();
         boolean primaryBackup = topology == HaProperties.Topology.PRIMARY_BACKUP;
-        boolean manualElection = properties.strategy() == HaProperties.Strategy.MANUAL;
+        boolean manualElection = properties.strategy() == HaProperties.ElectionMode.MANUAL;
         String executes =
                 switch (topology) {
                     case CLUSTER ->

@@ -311,7 +311,7 @@ public class HaAutoConfiguration {
                 transport,
                 chooser,
                 health,
-                properties.strategy() == HaProperties.Strategy.MANUAL,
+                properties.strategy() == HaProperties.ElectionMode.MANUAL,
                 loads,
                 budget,
                 properties.election().waitTime(),
@@ -468,7 +468,7 @@ public class HaAutoConfiguration {
                 dispatcher::awaitCalls,
                 task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),
-                properties.strategy() == HaProperties.Strategy.MANUAL);
+                properties.strategy() == HaProperties.ElectionMode.MANUAL);
     }
 
     @Bean

@@ -153,8 +153,9 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     @Primary
     DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {
-        boolean inZooKeeper = properties.coordination().type() == HaProperties.CoordinationProperties.Type.ZOOKEEPER
-                && !(store instanceof MemoryStore);
+        boolean inZooKeeper =
+                properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.ZOOKEEPER
+                        && !(store instanceof MemoryStore);
         return new DeclarationGate(
                 store,
                 cluster,
@@ -213,7 +214,7 @@ public class HaCoordinationAutoConfiguration {
         return new StoreCommandHandler(
                 store,
                 cluster,
-                properties.strategy() == HaProperties.Strategy.MANUAL,
+                properties.strategy() == HaProperties.ElectionMode.MANUAL,
                 properties.election().waitTime());
     }
 

@@ -76,7 +76,7 @@ class HaFailureConfiguration {
             NodeHealth health,
             MasterElection election) {
         // With manual election, no other node replaces a suspect master.
-        boolean staysMaster = properties.strategy() == HaProperties.Strategy.MANUAL;
+        boolean staysMaster = properties.strategy() == HaProperties.ElectionMode.MANUAL;
         return new StuckTaskWatchdog(
                 executor,
                 () -> cluster.view().self().id(),

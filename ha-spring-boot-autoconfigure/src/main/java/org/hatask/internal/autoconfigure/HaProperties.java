@@ -84,7 +84,9 @@ public record HaProperties(
     public HaProperties {
         requireName("ha.cluster", cluster);
         require(
-                topology == Topology.CLUSTER || election.strategy() == null || election.strategy() == Strategy.MANUAL,
+                topology == Topology.CLUSTER
+                        || election.strategy() == null
+                        || election.strategy() == ElectionMode.MANUAL,
                 "ha.election.strategy",
                 election.strategy(),
                 "manual or left out with ha.topology=" + name(topology)
@@ -97,7 +99,7 @@ public record HaProperties(
         // A node with ha.enabled=false stores nothing.
         if (enabled && taskStore.encrypt()) {
             require(
-                    taskStore.type() != TaskStoreProperties.Type.MEMORY,
+                    taskStore.type() != TaskStoreProperties.TaskStoreType.MEMORY,
                     "ha.task-store.encrypt",
                     true,
                     "left out with ha.task-store.type=memory, which writes nothing to a database");
@@ -135,7 +137,7 @@ public record HaProperties(
         return configured != null
                 ? configured
                 : !enabled
-                        || coordination.type() == CoordinationProperties.Type.ZOOKEEPER
+                        || coordination.type() == CoordinationProperties.CoordinationType.ZOOKEEPER
                                 && !zookeeper.isExternal()
                                 && zookeeper.embedded().ensemble().isEmpty();
     }
@@ -143,7 +145,7 @@ public record HaProperties(
     /** Returns the number of partitions by group, or null with manual election, which has only one master. */
     @Nullable
     Map<String, Integer> partitions() {
-        if (topology != Topology.CLUSTER || strategy() == Strategy.MANUAL) {
+        if (topology != Topology.CLUSTER || strategy() == ElectionMode.MANUAL) {
             return null;
         }
         Map<String, Integer> partitions = new HashMap<>();
@@ -168,9 +170,11 @@ public record HaProperties(
     }
 
     /** Returns the configured election strategy, or the default of the topology. */
-    public Strategy strategy() {
-        Strategy configured = election.strategy();
-        return configured != null ? configured : topology == Topology.CLUSTER ? Strategy.LEADER_LATCH : Strategy.MANUAL;
+    public ElectionMode strategy() {
+        ElectionMode configured = election.strategy();
+        return configured != null
+                ? configured
+                : topology == Topology.CLUSTER ? ElectionMode.LEADER_LATCH : ElectionMode.MANUAL;
     }
 
     /** Returns the spelling of a constant in configuration files. */
@@ -197,7 +201,7 @@ public record HaProperties(
     }
 
     /** How the master is elected. */
-    public enum Strategy {
+    public enum ElectionMode {
         /** The node that has waited longest becomes master, as with Curator's LeaderLatch. */
         LEADER_LATCH,
         /**
@@ -263,7 +267,7 @@ public record HaProperties(
      *     durable tasks immediately instead of when its session expires
      */
     public record ElectionProperties(
-            @Nullable Strategy strategy,
+            @Nullable ElectionMode strategy,
             @Name("wait") @DefaultValue("30s") Duration waitTime,
             @DefaultValue("true") boolean crashTakeover) {
 
@@ -290,13 +294,13 @@ public record HaProperties(
      * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster, for type jdbc
      */
     public record CoordinationProperties(
-            @DefaultValue("zookeeper") Type type,
+            @DefaultValue("zookeeper") CoordinationType type,
             @Nullable String dataSource,
             @DefaultValue("ha_coordination") String table,
             @DefaultValue("6s") Duration sessionTimeout) {
 
         /** The kind of coordination store. */
-        public enum Type {
+        public enum CoordinationType {
             /** ZooKeeper, see ha.zookeeper. */
             ZOOKEEPER,
             /** The application's database. */
@@ -746,7 +750,7 @@ public record HaProperties(
      *     turning encryption on or off, because anyone who can write to the tables can submit such a task
      */
     public record TaskStoreProperties(
-            @DefaultValue("zookeeper") Type type,
+            @DefaultValue("zookeeper") TaskStoreType type,
             @Nullable String dataSource,
             @DefaultValue("ha_task") String table,
             @DefaultValue("1MB") DataSize maxPayload,
@@ -755,7 +759,7 @@ public record HaProperties(
             boolean acceptUnencrypted) {
 
         /** The kind of task store. */
-        public enum Type {
+        public enum TaskStoreType {
             /** The memory of this process. Tasks are lost when the process stops. For tests and single nodes. */
             MEMORY,
             /** The cluster's ZooKeeper. For a small number of small tasks. */

@@ -82,7 +82,9 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
                             + " names are: "
                             + String.join(
                                     ", ",
-                                    validNames.stream().map(PropertyNameCheck::name).toList())
+                                    validNames.stream()
+                                            .map(PropertyNameCheck::name)
+                                            .toList())
                             + ".",
                     null);
         }

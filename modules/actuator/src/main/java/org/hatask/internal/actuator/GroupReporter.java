@@ -34,10 +34,11 @@ final class GroupReporter {
      *
      * @param departed the nodes whose departure this node has seen
      */
-    GroupReporter(ClusterView view, List<HaReport.DepartedNode> departed) {
+    GroupReporter(ClusterView view, List<HaReport.DepartureInfo> departed) {
         this.view = view;
         this.departureTimes = departed.stream()
-                .collect(Collectors.toMap(HaReport.DepartedNode::incarnation, HaReport.DepartedNode::at, (a, b) -> a));
+                .collect(
+                        Collectors.toMap(HaReport.DepartureInfo::incarnation, HaReport.DepartureInfo::at, (a, b) -> a));
         this.memberIds = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
     }
 

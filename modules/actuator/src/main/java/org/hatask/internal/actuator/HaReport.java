@@ -52,7 +52,7 @@ public record HaReport(
         @Nullable Masterless masterless,
         List<MemberInfo> members,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<GroupInfo> groups,
-        List<DepartedNode> departed,
+        List<DepartureInfo> departed,
         CallTotals totals,
         List<TaskReport> tasks,
         List<BlockedCallsInfo> blocked,
@@ -254,7 +254,7 @@ public record HaReport(
      *
      * @param at the time of the departure, by this node's clock
      */
-    public record DepartedNode(String id, String incarnation, Instant at, Departure how) {}
+    public record DepartureInfo(String id, String incarnation, Instant at, Departure how) {}
 
     /** How a node left the cluster. */
     public enum Departure {

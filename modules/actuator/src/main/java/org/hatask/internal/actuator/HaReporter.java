@@ -155,7 +155,7 @@ public final class HaReporter {
 
     private StatusEvaluator.StatusInput statusInput(
             ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
-        List<HaReport.DepartedNode> departed = events.departed();
+        List<HaReport.DepartureInfo> departed = events.departed();
         List<HaReport.GroupInfo> groups = new GroupReporter(view, departed).groups();
         return new StatusEvaluator.StatusInput(
                 clock.instant(),

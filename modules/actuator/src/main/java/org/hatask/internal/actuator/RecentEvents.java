@@ -45,7 +45,7 @@ public final class RecentEvents implements ClusterListener {
     private final Predicate<Node> leaving;
     private final Clock clock;
     private final Deque<HaReport.EventInfo> events = new ArrayDeque<>();
-    private final Map<String, HaReport.DepartedNode> departed = new LinkedHashMap<>();
+    private final Map<String, HaReport.DepartureInfo> departed = new LinkedHashMap<>();
 
     /** The incarnations of the members whose last health status was UNREACHABLE. */
     private final Set<String> unreachable = new HashSet<>();
@@ -66,7 +66,7 @@ public final class RecentEvents implements ClusterListener {
     }
 
     /** Returns the nodes that left within the last hour and have not returned, oldest first. */
-    synchronized List<HaReport.DepartedNode> departed() {
+    synchronized List<HaReport.DepartureInfo> departed() {
         Instant cutoff = clock.instant().minus(DEPARTED_RETENTION);
         return departed.values().stream()
                 .filter(node -> node.at().isAfter(cutoff))
@@ -142,7 +142,7 @@ public final class RecentEvents implements ClusterListener {
                 });
         if (after.member(node.id()).isEmpty()) {
             departed.remove(node.id());
-            departed.put(node.id(), new HaReport.DepartedNode(node.id(), node.incarnation(), clock.instant(), how));
+            departed.put(node.id(), new HaReport.DepartureInfo(node.id(), node.incarnation(), clock.instant(), how));
             if (departed.size() > MAX_DEPARTED) {
                 departed.remove(departed.keySet().iterator().next());
             }

@@ -71,7 +71,7 @@ final class StatisticsPoller {
         return found;
     }
 
-    private record CachedResponse(byte[] json, long atNanos) {}
+    private record CachedStatistics(byte[] json, long atNanos) {}
 
     /**
      * The polling state of one node. The monitor of this object guards the request. The response arrives on a link
@@ -85,7 +85,7 @@ final class StatisticsPoller {
         /** Completes with the response to the current request, or with an empty array after the timeout. */
         private CompletableFuture<byte[]> responseOrTimeout = new CompletableFuture<>();
 
-        private volatile @Nullable CachedResponse last;
+        private volatile @Nullable CachedStatistics last;
 
         synchronized CompletableFuture<byte[]> poll(Node node, long now) {
             if (request == null || now - requestedNanos >= PERIOD_NANOS) {
@@ -93,12 +93,12 @@ final class StatisticsPoller {
                 CompletableFuture<byte[]> current = transport.apply(node);
                 if (current != request) {
                     request = current;
-                    current.thenAccept(json -> last = new CachedResponse(json, nanoTime.getAsLong()));
+                    current.thenAccept(json -> last = new CachedStatistics(json, nanoTime.getAsLong()));
                     responseOrTimeout =
                             current.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                 }
             }
-            CachedResponse cached = last;
+            CachedStatistics cached = last;
             return cached != null && now - cached.atNanos() <= MAX_AGE_NANOS
                     ? CompletableFuture.completedFuture(cached.json())
                     : responseOrTimeout;

@@ -57,7 +57,7 @@ final class StatusEvaluator {
             boolean manualElection,
             List<HaReport.MemberInfo> members,
             List<HaReport.GroupInfo> groups,
-            List<HaReport.DepartedNode> departed,
+            List<HaReport.DepartureInfo> departed,
             HaReport.CoordinationInfo coordination,
             HaReport.FailureDetectionInfo failureDetection,
             @Nullable StandbyStatus standby,

@@ -43,7 +43,7 @@ class GroupReporterTest {
                 .withDrained(Map.of("accounts", Set.of("n3"))));
         return new GroupReporter(
                 cluster.view(),
-                List.of(new HaReport.DepartedNode("n3", "c", NOON.plusSeconds(3), HaReport.Departure.VANISHED)));
+                List.of(new HaReport.DepartureInfo("n3", "c", NOON.plusSeconds(3), HaReport.Departure.VANISHED)));
     }
 
     @Test

@@ -112,7 +112,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .containsExactly(new HaReport.DepartedNode("n2", "b", NOON, HaReport.Departure.VANISHED));
+                .containsExactly(new HaReport.DepartureInfo("n2", "b", NOON, HaReport.Departure.VANISHED));
     }
 
     @Test
@@ -122,7 +122,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .extracting(HaReport.DepartedNode::how)
+                .extracting(HaReport.DepartureInfo::how)
                 .containsExactly(HaReport.Departure.UNKNOWN);
     }
 
@@ -132,7 +132,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .extracting(HaReport.DepartedNode::how)
+                .extracting(HaReport.DepartureInfo::how)
                 .containsExactly(HaReport.Departure.IN_ORDER);
     }
 
@@ -142,7 +142,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .extracting(HaReport.DepartedNode::how)
+                .extracting(HaReport.DepartureInfo::how)
                 .containsExactly(HaReport.Departure.VANISHED);
     }
 
@@ -153,7 +153,7 @@ class RecentEventsTest {
         members(n1);
 
         assertThat(events.departed())
-                .extracting(HaReport.DepartedNode::how)
+                .extracting(HaReport.DepartureInfo::how)
                 .containsExactly(HaReport.Departure.VANISHED);
     }
 

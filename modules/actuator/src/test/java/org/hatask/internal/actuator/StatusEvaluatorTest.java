@@ -37,7 +37,7 @@ class StatusEvaluatorTest {
     private boolean operated;
     private HaReport.OwnNode self = SELF;
     private List<HaReport.GroupInfo> groups = List.of();
-    private List<HaReport.DepartedNode> departed = List.of();
+    private List<HaReport.DepartureInfo> departed = List.of();
     private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
@@ -275,8 +275,8 @@ class StatusEvaluatorTest {
     @Test
     void warningsNameTheNodeAndTheStatusStartsWithTheEarliest() {
         departed = List.of(
-                new HaReport.DepartedNode("n8", "h", NOON, HaReport.Departure.IN_ORDER),
-                new HaReport.DepartedNode("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
+                new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
+                new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
         failureDetection = new HaReport.FailureDetectionInfo(
                 true, List.of(new HaReport.SickTaskInfo("desk.price", List.of("n2", "n3"), NOON)));
 
