@@ -1,22 +1,29 @@
 package org.hatask;
 
-/** How one of several nodes that may all execute a task is chosen. */
+/**
+ * Lists the strategies that choose a node when several nodes may execute a direct call.
+ *
+ * @see HaTask#balance()
+ */
 public enum Balance {
-    /** What {@code ha.dispatch.balance} says; that is {@link #ROUND_ROBIN} unless set. */
+    /** Uses the strategy of {@code ha.dispatch.balance}, which is {@link #ROUND_ROBIN} unless configured. */
     DEFAULT,
-    /** Each node in turn, for every task by itself. */
+    /** Chooses the nodes in turn. Each task has its own rotation. */
     ROUND_ROBIN,
-    /** Any node, all with the same probability. */
+    /** Chooses a node at random, with equal probability. */
     RANDOM,
-    /** Each node in turn, as often as its {@code ha.node.weight} says. */
+    /** Chooses the nodes in turn, in proportion to their {@code ha.node.weight}. */
     WEIGHTED,
-    /** Of two nodes drawn at random the one with fewer tasks in flight. */
+    /** Picks two nodes at random and chooses the one with fewer calls in progress. */
     LEAST_ACTIVE,
     /**
-     * The same node for the same key, which is the argument marked with {@link BalanceKey}. When a node is lost, only its
-     * keys go elsewhere, and they come back with it.
+     * Chooses the same node for the same {@link BalanceKey}. When a node is lost, only its keys move to other nodes. They move back
+     * when the node returns.
      */
     CONSISTENT_HASH,
-    /** The calling node itself while it is not busy, others as with {@link #LEAST_ACTIVE} otherwise. */
+    /**
+     * Chooses the calling node unless that node is busy, and otherwise behaves like {@link #LEAST_ACTIVE}. A node is busy when it runs
+     * at least {@code ha.executor.threads} tasks.
+     */
     LOCAL_FIRST
 }

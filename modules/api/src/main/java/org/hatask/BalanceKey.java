@@ -7,13 +7,18 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks the parameter of an {@link HaTask} method whose argument is the key for {@link Balance#CONSISTENT_HASH}. At most one
- * parameter of a method has it; other strategies ignore it. A durable task may not have one.
+ * Marks the parameter of an {@link HaTask} method that provides the key for {@link Balance#CONSISTENT_HASH}. Other strategies ignore
+ * the key. A method may have one such parameter, and a durable task may have none.
  *
- * <p>The key is the argument's text, which must be the same on every node and with every Java version. So the parameter's
- * type is {@code String} or another {@code CharSequence}, a number, {@code char} or {@code boolean}, an enum (by name), a
- * {@code UUID}, a {@code URI} or a date or time of {@code java.time}; {@code null} counts as the empty text. For anything
- * else, such as a record, pass the part that identifies it as a parameter of its own.
+ * <pre>
+ * &#64;HaTask(balance = Balance.CONSISTENT_HASH)
+ * public Profile load(&#64;BalanceKey String customerId) { ... }
+ * </pre>
+ *
+ * <p>The key is the text form of the argument, which must be the same on every node and Java version. The parameter must therefore be
+ * a {@code CharSequence}, a number, a {@code char}, a {@code boolean}, an enum, a {@code UUID}, a {@code URI}, or a date or time of
+ * {@code java.time}. An enum is represented by its name, and null by the empty string. For any other type, such as a record, pass its
+ * identifier as a separate parameter.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

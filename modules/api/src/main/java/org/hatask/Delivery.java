@@ -1,12 +1,19 @@
 package org.hatask;
 
-/** What becomes of a call of a task when its caller dies. */
+/**
+ * Determines whether a call of a task survives the loss of the calling node.
+ *
+ * @see HaTask#delivery()
+ */
 public enum Delivery {
-    /** The caller waits for the result and moves the call on when a node fails; when the caller dies the call is over. */
+    /**
+     * The calling node sends the call to an executing node, waits for the result and handles failover. Nothing is stored, so the call
+     * ends if the calling node dies.
+     */
     DIRECT,
     /**
-     * The call is recorded first, and returns when the record is safe; whatever dies afterwards, the task goes on and ends in
-     * a final {@link TaskState}. For methods that return {@code void} or a {@link java.util.concurrent.CompletableFuture}.
+     * The call is written to the task store, and returns without waiting for the execution. A node then claims and executes the task,
+     * even if the calling node has died. The method must return {@code void} or a {@link java.util.concurrent.CompletableFuture}.
      */
     DURABLE
 }

@@ -4,20 +4,21 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A durable task as it was when it was looked up. Times are those of the store's clock.
+ * Holds an immutable snapshot of a durable task. Times come from the clock of the task store.
  *
- * @param id its id: {@link TaskContext#taskId()} of all its attempts
- * @param task name of the task
- * @param state how far it has come
- * @param attempts how often its method was started, at the most
- * @param submittedAt when it was recorded
- * @param submittedBy id of the node that submitted it
- * @param dueAt when it may begin, or be tried again
- * @param endedAt when it became final; null before
- * @param node id of the node that has it or had it last; null before the first
- * @param idempotencyKey the key it was submitted with, or null
- * @param progress what the task last said of its progress, or null
- * @param error why it failed or was laid aside, in words; null otherwise
+ * @param id the id of the task, which is the {@link TaskContext#taskId()} of all its attempts
+ * @param task the name of the task
+ * @param state the state at the time of the snapshot
+ * @param attempts the number of attempts so far; an attempt is recorded before the method is called, so the method may have started
+ *     less often
+ * @param submittedAt the time of the submission
+ * @param submittedBy the id of the submitting node
+ * @param dueAt the earliest start of the next attempt
+ * @param endedAt the time at which the task reached a final state; null until then
+ * @param node the id of the node that has claimed the task or made the last attempt; null if there is none
+ * @param idempotencyKey the {@linkplain TaskSubmission#idempotencyKey key} of the submission, or null
+ * @param progress the latest text passed to {@link TaskContext#progress}, or null
+ * @param error a description of why the task or its last attempt failed, or why the task was parked; null otherwise
  */
 public record DurableTask(
         String id,

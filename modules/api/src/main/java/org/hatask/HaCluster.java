@@ -6,56 +6,63 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as this node sees it; a bean to inject. Every method is thread-safe, never blocks and answers from the
- * newest view the node has, which may lag behind by the time ZooKeeper needs to tell it.
+ * Provides this node's view of the cluster. An instance is available as a bean.
+ *
+ * <p>All methods are thread-safe and do not block. They read a local copy of the cluster state, which may briefly lag behind the
+ * coordination store. The {@code isMaster} methods also check this node's lease.
  */
 public interface HaCluster {
 
-    /** Name of the cluster, {@code ha.cluster}. */
+    /** Returns the name of the cluster, which is set by {@code ha.cluster}. */
     String name();
 
-    /** This node. */
+    /** Returns this node. */
     HaNode self();
 
-    /** Role of this node: {@link Role#MASTER} exactly while {@link #isMaster()}. */
+    /** Returns {@link Role#MASTER} if {@link #isMaster()} is true, and otherwise {@link Role#WORKER}. */
     default Role role() {
         return isMaster() ? Role.MASTER : Role.WORKER;
     }
 
     /**
-     * Whether this node is master at this moment by its own lease. Other than a flag, this turns false by itself when the
-     * node can no longer be sure, also while it is cut off from ZooKeeper or was paused.
+     * Returns whether this node holds a valid lease as the master of the cluster. The result becomes false when the lease expires,
+     * even if the node is cut off from the coordination store or its process was paused.
+     *
+     * <p>The lease can expire right after this method returns. Use {@link org.hatask.spi.JdbcFence} to protect database writes.
      */
     boolean isMaster();
 
-    /** The master as last heard of; empty during an election. */
+    /** Returns the last known master of the cluster, or an empty value while there is none, for example during an election. */
     Optional<HaNode> master();
 
     /**
-     * Whether this node is the master of a group at this moment, by its own lease; as {@link #isMaster()}.
+     * Returns whether this node holds a valid lease as the master of a group, as {@link #isMaster()} does for the cluster.
      *
-     * @param group as in {@link HaTask#group()}
-     * @param key as for {@link MasterKey}; null in a group with one master
+     * @param group the name of a {@linkplain HaTask#group() group}
+     * @param key a value of the {@link MasterKey} parameter, which selects the partition; null for a group with one master
      */
     boolean isMaster(String group, @Nullable Object key);
 
     /**
-     * The master of a group as last heard of; empty while there is none.
+     * Returns the last known master of a group, or an empty value while there is none.
      *
-     * @param group as in {@link HaTask#group()}
-     * @param key as for {@link MasterKey}; null in a group with one master
+     * @param group the name of a {@linkplain HaTask#group() group}
+     * @param key a value of the {@link MasterKey} parameter, which selects the partition; null for a group with one master
      */
     Optional<HaNode> master(String group, @Nullable Object key);
 
     /**
-     * The parts of a group that have a master, by number. Empty for an unknown group, and where the cluster's master executes the tasks of
-     * all groups.
+     * Returns an unmodifiable list of the group's partitions that have a master, ordered by number. The list is empty if the group is
+     * unknown, or if the topology lets the master of the cluster execute the tasks of all groups.
      */
     List<HaPartition> partitions(String group);
 
-    /** Epoch of the last known master; it grows with every change of master. Empty before the first. */
+    /**
+     * Returns the epoch of the last known master of the cluster, or an empty value before the first master. The epoch increases with
+     * every new master.
+     */
     OptionalLong epoch();
 
-    /** All members, this node included once it has joined, ordered by id. */
+    /** Returns an unmodifiable list of the members, ordered by id. The list includes this node once it has joined. */
     List<HaNode> members();
 }

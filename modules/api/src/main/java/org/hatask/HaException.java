@@ -2,16 +2,21 @@ package org.hatask;
 
 import org.jspecify.annotations.Nullable;
 
-/** Base of the errors that come from HA Task and not from the task's method. */
+/**
+ * Serves as the base class of the exceptions that HA Task throws, as opposed to those that the method of a task throws. The subclass {@link
+ * TaskException} reports a failed call and identifies its task, node and outcome.
+ */
 public class HaException extends RuntimeException {
 
     private final String problem;
     private final @Nullable String remedy;
 
+    /** Creates an exception with a message. */
     public HaException(String message) {
         this(message, (Throwable) null);
     }
 
+    /** Creates an exception with a message and an optional cause. */
     public HaException(String message, @Nullable Throwable cause) {
         super(message, cause);
         this.problem = message;
@@ -19,11 +24,11 @@ public class HaException extends RuntimeException {
     }
 
     /**
-     * Something that whoever sets the application up has to change. At the start Spring Boot shows both sentences instead of a
-     * stack trace.
+     * Creates an exception for a configuration error. If the error occurs at startup, Spring Boot shows the problem and the remedy
+     * instead of a stack trace.
      *
-     * @param problem what is wrong, and where
-     * @param remedy what to do
+     * @param problem a sentence that describes the error and its location
+     * @param remedy a sentence that describes the required change
      */
     protected HaException(String problem, String remedy, @Nullable Throwable cause) {
         super(problem + " " + remedy, cause);
@@ -31,12 +36,12 @@ public class HaException extends RuntimeException {
         this.remedy = remedy;
     }
 
-    /** What is wrong. */
+    /** Returns the message without the {@linkplain #remedy() remedy}. */
     public String problem() {
         return problem;
     }
 
-    /** What to do; null where there is nothing to say beside the problem. */
+    /** Returns the change that fixes a configuration error, or null if this exception has no separate remedy. */
     public @Nullable String remedy() {
         return remedy;
     }

@@ -3,11 +3,11 @@ package org.hatask;
 import java.net.URI;
 
 /**
- * A member of the cluster.
+ * Describes a member of the cluster.
  *
- * @param id stable name of the node
- * @param incarnation random value made at every start of the process; a restarted node has another
- * @param uri where the node's application answers, for example {@code http://10.0.0.7:8080}
- * @param role {@link Role#MASTER} or {@link Role#WORKER}
+ * @param id the name of the node, which stays the same after a restart
+ * @param incarnation a random value that changes with every start of the node
+ * @param uri the address of the node's application, for example {@code http://10.0.0.7:8080}
+ * @param role {@link Role#MASTER} or {@link Role#WORKER}, at the time this record was created
  */
 public record HaNode(String id, String incarnation, URI uri, Role role) {}

@@ -3,12 +3,12 @@ package org.hatask;
 import java.time.Instant;
 
 /**
- * Who leads a part of a {@linkplain HaTask#group() group}, as last heard of. Immutable.
+ * Describes the last known master of one partition of a {@linkplain HaTask#group() group}.
  *
- * @param name such as {@code accounts/17}, as in {@link TaskContext#partition()}
- * @param master id of the node
- * @param epoch in which it leads
- * @param since when that was decided, by the clock of the node that did; for display only
- * @param cause why, in words
+ * @param name the group and the number of the partition, for example {@code accounts/17}; the same as {@link TaskContext#partition()}
+ * @param master the id of the node that owns the partition
+ * @param epoch the epoch of that ownership
+ * @param since the time of the assignment, by the clock of the assigning node; for display only
+ * @param cause a human-readable reason for the assignment
  */
 public record HaPartition(String name, String master, long epoch, Instant since, String cause) {}

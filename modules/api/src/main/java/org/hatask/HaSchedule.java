@@ -5,19 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A schedule as it was when it was looked up. Times are those of the store's clock.
+ * Holds a snapshot of a schedule. Times come from the clock of the task store.
  *
- * @param task name of the task
- * @param id its id among the schedules of the task; empty for what {@code @Scheduled} says
- * @param timings when it is due: at each of their times
- * @param declared what the application says, where an operator has ordered other timings; null otherwise
- * @param misfire what becomes of times at which nobody could begin it
- * @param state {@link TaskState#PENDING} while it waits for its next time, else how far its run has come
- * @param next the planned time for which it waits, or runs
- * @param dueAt when it begins; earlier or later than {@code next} where an operator lets it run now, or it is tried again
- * @param last the last attempt, which may go on; null before the first
- * @param totals since it was made
- * @param paused whether an operator has paused this schedule or its whole task
+ * @param task the name of the task
+ * @param id the id among the schedules of the task; empty for the schedule of {@code @Scheduled}
+ * @param timings the timings in effect; the schedule is due at the times of each one
+ * @param declared the timings that the application declares, if an operator has overridden them; null otherwise
+ * @param misfire the handling of missed planned times
+ * @param state {@link TaskState#PENDING} between two runs, and otherwise the state of the current run
+ * @param next the planned time of the current run, or of the next run if there is no current one
+ * @param dueAt the earliest start of that run; differs from {@code next} if an operator has triggered the run, or during a retry
+ * @param last the latest attempt, which may still be running; null before the first
+ * @param totals the counters since the schedule was created
+ * @param paused whether an operator has paused this schedule or its task
  */
 public record HaSchedule(
         String task,
@@ -33,19 +33,25 @@ public record HaSchedule(
         boolean paused) {
 
     /**
-     * @param runs that have ended, however many attempts each took
-     * @param failed those of them that did not succeed and were not cancelled
-     * @param missed planned times that got no run of their own within ten seconds
-     * @param missedFrom the first of those that were missed last; null when none was
+     * Counts the runs of a schedule.
+     *
+     * @param runs the number of finished runs; a run with several attempts counts once
+     * @param failed the number of finished runs that neither succeeded nor were cancelled
+     * @param missed the number of planned times whose own run did not start within ten seconds
+     * @param missedFrom the first planned time of the latest series of missed times; null if none was missed
      */
     public record Totals(
             long runs, long failed, long missed, @Nullable Instant missedFrom) {}
 
     /**
-     * @param node id of the node
-     * @param endedAt null while it goes on
-     * @param outcome such as {@code SUCCEEDED}, {@code FAILED} or {@code LOST}; null while it goes on
-     * @param error what went wrong, in words, or null
+     * Describes one attempt of a scheduled run.
+     *
+     * @param node the id of the executing node
+     * @param startedAt the start of the attempt
+     * @param endedAt the end of the attempt; null until then
+     * @param outcome the name of a {@link org.hatask.spi.TaskAttempt.End} constant, for example {@code SUCCEEDED}; null while the
+     *     attempt runs
+     * @param error the error message, or null
      */
     public record Run(
             String node,

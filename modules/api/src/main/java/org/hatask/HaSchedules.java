@@ -5,37 +5,53 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules that the application makes while it runs, such as one for each customer, beside those of {@code @Scheduled}; a bean to
- * inject. They are kept in the store of durable tasks and belong to the cluster: each planned time is one run, on whatever node. All
- * methods are thread-safe, ask the store and may block for it, and throw {@link TaskStoreException} when it does not answer.
+ * Manages schedules that the application creates at run time, for example one per customer. An instance is available as a bean.
  *
- * <p>In an open transaction, {@link #put} and {@link #remove} take effect only if that transaction commits. Until then no method of
- * this interface sees the change.
+ * <pre>
+ * schedules.put("reports.daily", customerId, Timing.cron("0 0 6 * * *", zone), customerId);
+ * </pre>
+ *
+ * <p>Schedules are kept in the task store and belong to the cluster. Each planned time causes one run, on any node that may execute
+ * the task.
+ *
+ * <p>All methods are thread-safe. They access the task store, may block, and throw {@link TaskStoreException} if the store does not
+ * respond.
+ *
+ * <p>In an open transaction, {@link #put} and {@link #remove} take effect only when the transaction commits. Until then, no method of
+ * this interface returns the change.
  */
 public interface HaSchedules {
 
     /**
-     * Keeps a schedule. One of the same task and id becomes this one, also while it runs; if nothing of it changes it goes on as it was.
+     * Creates a schedule, or replaces the schedule with the same task and id, even during a run. If nothing differs, the existing
+     * schedule continues unchanged.
      *
-     * @param task name of a task with {@code delivery = DURABLE}
+     * @param task the name of a task with {@link Delivery#DURABLE}
      * @param id 1 to 150 characters, unique among the schedules of the task
-     * @param arguments those of its method, the same for each run
-     * @throws IllegalArgumentException when this node has no such durable task, the arguments do not fit its parameters, or the cron
-     *     expression cannot be understood
+     * @param timing determines the planned times
+     * @param arguments the arguments of the method, the same for every run
+     * @return the schedule after the change
+     * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, or the id or
+     *     the cron expression is invalid
      */
     HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments);
 
-    /** @param id empty for what {@code @Scheduled} says */
+    /**
+     * Returns a schedule, or an empty value if there is none.
+     *
+     * @param task the name of the task
+     * @param id the id of the schedule; empty for the schedule of {@code @Scheduled}
+     */
     Optional<HaSchedule> find(String task, String id);
 
-    /** All schedules of the cluster, those of {@code @Scheduled} first. */
+    /** Returns the schedules of the cluster, starting with those of {@code @Scheduled}. */
     List<HaSchedule> list();
 
     /**
-     * Ends a schedule; a run that goes on may end.
+     * Removes a schedule. A run that is in progress may finish.
      *
-     * @return false when there was none
-     * @throws IllegalArgumentException if the id is empty: a schedule of {@code @Scheduled} exists as long as a node declares it
+     * @return false if there was no such schedule
+     * @throws IllegalArgumentException if the id is empty; a schedule of {@code @Scheduled} exists for as long as a node declares it
      */
     boolean remove(String task, String id);
 }

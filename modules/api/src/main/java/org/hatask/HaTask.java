@@ -8,16 +8,42 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Makes a method of a Spring bean a task of the cluster: a call on any node is executed on a node that has the
- * {@link #role()}, and elsewhere when that node fails. On a type it stands for every public method that the
- * application declares there; on an interface for the methods of its implementations.
+ * Turns a method of a Spring bean into a task of the cluster. Any node may call the method. HA Task executes the call on a node that
+ * has the {@link #role()}, and chooses another node if that node cannot be reached.
  *
- * <p>Arguments and results are copied, by their fields, also when the own node executes, unless nobody can change them. A method may
- * return any value, {@code void}, or a {@link java.util.concurrent.CompletableFuture} or Reactor's {@code Mono} of one.
+ * <pre>
+ * &#64;Service
+ * public class Pricing {
+ *     &#64;HaTask(role = Role.WORKER, retry = &#64;Retry(maxAttempts = 3))
+ *     public Quote price(Order order) { ... }
+ * }
  *
- * <p>Together with {@code @Scheduled} each planned time is one execution in the cluster, also when nodes die just then.
+ * Quote quote = pricing.price(order);   // an ordinary call, on any node
+ * </pre>
  *
- * <p>Every attribute can be overridden in configuration: {@code ha.tasks."[name]".timeout=5s}.
+ * <p><b>Placement.</b> The method must be public, and neither static nor final. As with {@code @Transactional}, a call on {@code this}
+ * is not intercepted. On a class, the annotation applies to every public method that the application declares there. On an interface,
+ * it applies to the methods of the implementations.
+ *
+ * <p><b>Values.</b> Mutable arguments and results are copied field by field, even if the calling node executes the task. The caller
+ * therefore does not see changes that the method makes to an argument. The method may return a value, {@code void}, a {@link
+ * java.util.concurrent.CompletableFuture} or Reactor's {@code Mono}.
+ *
+ * <p><b>Threads.</b> A direct call blocks the caller until the task has finished, unless the method returns a future or a {@code
+ * Mono}. The method does not share the caller's transaction or security context. Several calls may run at the same time.
+ *
+ * <p><b>Errors.</b> An exception of the method reaches the caller with its original type. A {@link TaskException} reports that the
+ * call itself failed, and its {@linkplain TaskException#outcome() outcome} states whether the method may have run.
+ *
+ * <p><b>Schedules.</b> Together with {@code @Scheduled}, the method runs once per planned time in the whole cluster, not once per
+ * node.
+ *
+ * <p><b>Configuration.</b> Properties override every attribute except the name, for example {@code
+ * ha.tasks.[pricing.price].timeout=5s}. Attributes of type {@code String} may contain <code>${...}</code> placeholders. Invalid
+ * attributes make the application fail at startup.
+ *
+ * @see TaskContext
+ * @see HaTasks
  */
 @Documented
 @Inherited
@@ -26,60 +52,151 @@ import java.lang.annotation.Target;
 public @interface HaTask {
 
     /**
-     * Name of the task in the cluster, unique within an application and the same on every node. Empty means
-     * {@code <beanName>.<methodName>}. On a type, a name is the prefix: {@code <name>.<methodName>}. May hold
-     * <code>${…}</code>.
+     * Sets the name that identifies the task in the cluster, in properties and in metrics. The name must be unique within the
+     * application and the same on every node. The default is {@code <beanName>.<methodName>}. On a type, the value is a prefix, and
+     * each task is named {@code <name>.<methodName>}.
+     *
+     * <pre>
+     * &#64;HaTask(name = "invoices.send")
+     * public void send(long invoiceId) { ... }
+     * </pre>
      */
     String name() default "";
 
     /**
-     * Names that the task had in earlier versions of the application. The task keeps the schedules, stored tasks, idempotency keys and
-     * pause of these names, and works with nodes that still use them. List every name under which something may still be stored. On a
-     * type, each name is a former prefix. May hold <code>${…}</code>.
+     * Lists the names that the task had in earlier versions of the application. The task takes over the schedules, stored tasks,
+     * idempotency keys and paused state of these names, and works with nodes that still use them. Keep a name in the list for as long
+     * as data may be stored under that name. On a type, each value is a former prefix.
+     *
+     * <pre>
+     * &#64;HaTask(name = "invoices.send", formerNames = "billing.mail", delivery = Delivery.DURABLE)
+     * public void send(long invoiceId) { ... }
+     * </pre>
      */
     String[] formerNames() default {};
 
-    /** Which nodes may execute it. */
+    /**
+     * Selects the nodes that may execute the task. The default is every node.
+     *
+     * <pre>
+     * &#64;HaTask(role = Role.MASTER)
+     * public void closeBooks() { ... }
+     * </pre>
+     */
     Role role() default Role.ANY;
 
     /**
-     * For {@link Role#MASTER}: the group whose master executes it, which may be another node than the cluster's master. Empty means the
-     * cluster's. With {@code ha.groups.<name>.partitions} and a {@link MasterKey} it has as many masters, one for each key. May hold
-     * <code>${…}</code>.
+     * Names the group whose master executes the task. Applies to {@link Role#MASTER} only. Each group has its own master, which may
+     * differ from the master of the cluster. The default is the master of the cluster.
+     *
+     * <p>The property {@code ha.groups.<name>.partitions} divides a group into partitions with one master each. The argument marked
+     * with {@link MasterKey} then selects the partition.
+     *
+     * <pre>
+     * // ha.groups.accounts.partitions=32
+     * &#64;HaTask(role = Role.MASTER, group = "accounts")
+     * public void book(&#64;MasterKey String account, BigDecimal amount) { ... }
+     * </pre>
      */
     String group() default "";
 
-    /** Whether the method starts again after it has thrown an exception or timed out. The default is never. */
+    /**
+     * Configures further attempts after the method has thrown an exception or timed out. By default there are none. A method with
+     * retries should be idempotent.
+     *
+     * <pre>
+     * &#64;HaTask(retry = &#64;Retry(maxAttempts = 3, retryFor = IOException.class))
+     * public Rates fetchRates() throws IOException { ... }
+     * </pre>
+     */
     Retry retry() default @Retry;
 
     /**
-     * Whether a durable task or a scheduled run starts again when its node is lost or the engine interrupts it. The default is that
-     * it does. A direct call starts again only with {@link #retry()}, and never with {@link NodeLoss#FAIL}.
+     * Determines whether a durable task or a scheduled run starts again after its node is lost, or after a shutdown, a hand-over or a
+     * lost lease has interrupted it. By default the task starts again. A direct call starts again only with {@link #retry()}, and
+     * never with {@link NodeLoss#FAIL}.
+     *
+     * <pre>
+     * // Starts at most once.
+     * &#64;HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL)
+     * public void chargeCard(Payment payment) { ... }
+     * </pre>
      */
     NodeLoss onNodeLoss() default NodeLoss.RERUN;
 
     /**
-     * Longest time of one attempt, a duration such as {@code 30s}; may hold <code>${…}</code>. An attempt that takes longer is
-     * interrupted. Empty means {@code ha.dispatch.timeout} for a direct call, and no limit for a durable task or a scheduled run.
+     * Limits the duration of one attempt, for example to {@code 500ms}, {@code 30s} or {@code 2h}. For a direct call, this includes
+     * the wait for a node. At the limit, HA Task interrupts the method. If no retry follows, the caller receives a {@link
+     * TaskTimeoutException}.
+     *
+     * <p>The default for a direct call is {@code ha.dispatch.timeout}, which is 10 minutes unless configured. Durable tasks and
+     * scheduled runs have no limit by default.
+     *
+     * <pre>
+     * &#64;HaTask(timeout = "${reports.timeout:30s}")
+     * public Report render(long reportId) { ... }
+     * </pre>
      */
     String timeout() default "";
 
     /**
-     * A direct call that takes longer counts as slow for the health of its node; a durable task or a scheduled run that takes longer
-     * appears in the status. A duration such as {@code 2s}; may hold <code>${…}</code>. For a direct call, empty means
-     * {@code ha.failure-detection.slow-after}, or half of the task's own {@link #timeout()} if that is a minute or more.
+     * Sets the duration after which an attempt counts as slow, for example {@code 2s}. A slow attempt is not interrupted. Slow direct
+     * calls count against the health of the executing node. A slow durable task or scheduled run is reported in the status.
+     *
+     * <p>The default for a direct call is {@code ha.failure-detection.slow-after}. If the task has its own {@link #timeout()} of at
+     * least one minute, the default is half of that timeout.
+     *
+     * <pre>
+     * // Normally takes 5 seconds, which must not make a node look unhealthy.
+     * &#64;HaTask(slowAfter = "20s")
+     * public Image resize(Image original) { ... }
+     * </pre>
      */
     String slowAfter() default "";
 
-    /** What a call does on a node that has not the role. */
+    /**
+     * Determines how a call is handled on a node that does not have the {@link #role()}. By default the call is forwarded to a node
+     * that has the role.
+     *
+     * <pre>
+     * // Every node calls this method, and only the master's call has an effect.
+     * &#64;HaTask(role = Role.MASTER, offRole = OffRole.SKIP)
+     * public void refreshPrices() { ... }
+     * </pre>
+     */
     OffRole offRole() default OffRole.FORWARD;
 
-    /** What becomes of a call when its caller dies. {@link Delivery#DURABLE} takes {@code void} or a future as result. */
+    /**
+     * Determines whether a call is stored, so that it survives the loss of the calling node. By default a call is not stored. With
+     * {@link Delivery#DURABLE}, the method must return {@code void} or a {@link java.util.concurrent.CompletableFuture}.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE)
+     * public void sendConfirmation(long orderId) { ... }
+     * </pre>
+     */
     Delivery delivery() default Delivery.DIRECT;
 
-    /** How one of several nodes is chosen. Not for {@link Delivery#DURABLE}: such tasks are taken by nodes that have a place free. */
+    /**
+     * Selects the strategy that chooses among the nodes that may execute a direct call. The default is {@code ha.dispatch.balance}.
+     * Does not apply to durable tasks, because nodes claim those when they have a free slot.
+     *
+     * <pre>
+     * &#64;HaTask(balance = Balance.CONSISTENT_HASH)
+     * public Profile load(&#64;BalanceKey String customerId) { ... }
+     * </pre>
+     */
     Balance balance() default Balance.DEFAULT;
 
-    /** What becomes of planned times at which nobody could begin it; for {@code @Scheduled} and {@link HaSchedules}. */
+    /**
+     * Determines how a schedule handles planned times at which no node could start the task. Applies to {@code @Scheduled} and to
+     * {@link HaSchedules}. By default, one run makes up for all missed times.
+     *
+     * <pre>
+     * &#64;Scheduled(cron = "0 0 * * * *")
+     * &#64;HaTask(misfire = Misfire.RUN_ALL)
+     * public void exportHour() { ... }
+     * </pre>
+     */
     Misfire misfire() default Misfire.RUN_ONCE;
 }

@@ -8,85 +8,104 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Submits durable tasks by name, finds them, waits for them and cancels them; a bean to inject. All methods are thread-safe,
- * ask the store and may block for it, and throw {@link TaskStoreException} when it does not answer.
+ * Submits, finds, awaits and cancels durable tasks. An instance is available as a bean. Calling the method of a durable task also submits the task;
+ * use this interface when you need the task's id or further options.
+ *
+ * <pre>
+ * DurableTask task = tasks.prepare("invoices.send", invoiceId)
+ *         .idempotencyKey("invoice-" + invoiceId)
+ *         .startAfter(Duration.ofMinutes(5))
+ *         .submit();
+ * </pre>
+ *
+ * <p>All methods are thread-safe. Except for {@link #prepare}, they access the task store, may block, and throw {@link
+ * TaskStoreException} if the store does not respond.
  */
 public interface HaTasks {
 
     /**
-     * Prepares a submission.
+     * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called.
      *
-     * @param task name of a task with {@code delivery = DURABLE}
-     * @param arguments those of its method; numbers are widened as in a call of it, so {@code 42} fits a {@code long}
-     * @throws IllegalArgumentException when this node has no such durable task, or the arguments do not fit its parameters
+     * @param task the name of a task with {@link Delivery#DURABLE}
+     * @param arguments the arguments of the method; numbers are widened as in a Java call, so {@code 42} matches a {@code long}
+     * @throws IllegalArgumentException if this node has no such durable task, or the arguments do not match its parameters or
+     *     cannot be serialized
      */
     TaskSubmission prepare(String task, @Nullable Object... arguments);
 
     /**
-     * Submits without further ado, as a call of the method does, but on any node: the task's {@code offRole} is for calls.
+     * Submits a task with default options. Unlike a call of the method, this ignores {@link HaTask#offRole()}.
      *
-     * @throws IllegalArgumentException as from {@link #prepare}
-     * @throws TaskStoreException as from {@link TaskSubmission#submit}
+     * @return the stored task
+     * @throws IllegalArgumentException see {@link #prepare}
+     * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
     default DurableTask submit(String task, @Nullable Object... arguments) {
         return prepare(task, arguments).submit();
     }
 
     /**
-     * Submits several at once, which takes far less time than one after the other. All are recorded or none; only {@code zookeeper}
-     * writes them in transactions of 50, of which some may be recorded when the connection is lost: the exception says so.
+     * Submits several tasks in one operation, which is much faster than separate submissions. Either all tasks are stored or none.
      *
-     * @param submissions from {@link #prepare}, of any tasks; of those with the same task and key the first is recorded. It may be
-     *     empty
-     * @return for each, in their order, the task that is kept
-     * @throws TaskStoreException as from {@link TaskSubmission#submit}
+     * <p>The {@code zookeeper} store is an exception: it writes batches of 50 tasks. If the connection is lost, some batches may have
+     * been stored, and the exception's message states this.
+     *
+     * @param submissions results of {@link #prepare}, for any tasks; may be empty. If several have the same task name and idempotency
+     *     key, only the first is stored
+     * @return the stored task for each submission, in the same order
+     * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
     List<DurableTask> submitAll(Collection<TaskSubmission> submissions);
 
-    /** The task with this id; empty when there is none or it is no longer kept. */
+    /** Returns the task with this id, or an empty value if the task does not exist or was deleted after its retention period. */
     Optional<DurableTask> find(String taskId);
 
     /**
-     * The task of this name that was submitted with this key, see {@link TaskSubmission#idempotencyKey}; empty when there is none
-     * or it is no longer kept.
+     * Returns the task with this name and {@linkplain TaskSubmission#idempotencyKey idempotency key}, or an empty value if the task
+     * does not exist or was deleted after its retention period.
      */
     Optional<DurableTask> find(String task, String idempotencyKey);
 
     /**
-     * Tasks, the last submitted first.
+     * Returns the first page of tasks, newest submission first.
      *
-     * @param task only those of this name; null for all
-     * @param states only those in one of these states; empty for all
-     * @param atMost 1 to 1000
+     * @param task the task name to select, or null for all names
+     * @param states the states to select, or an empty set for all states
+     * @param atMost the page size, 1 to 1000
+     * @throws IllegalArgumentException if the page size is out of range
      */
     default List<DurableTask> list(@Nullable String task, Set<TaskState> states, int atMost) {
         return list(task, states, null, atMost);
     }
 
     /**
-     * A page of tasks, the last submitted first.
+     * Returns one page of tasks, newest submission first.
      *
-     * @param task only those of this name; null for all
-     * @param states only those in one of these states; empty for all
-     * @param after the last one of the page before, whether or not it is still kept; null for the first page
-     * @param atMost 1 to 1000; a page with fewer is the last
+     * @param task the task name to select, or null for all names
+     * @param states the states to select, or an empty set for all states
+     * @param after the last task of the previous page, even if it has been deleted since; null for the first page
+     * @param atMost the page size, 1 to 1000; a shorter page is the last one
+     * @throws IllegalArgumentException if the page size is out of range
      */
     List<DurableTask> list(@Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost);
 
     /**
-     * What the task returns. The future fails as a direct call would: with what the method threw, with a
-     * {@link HaException}, or with a {@link java.util.concurrent.CancellationException} when the task was cancelled. It also
-     * fails when the task is laid aside. To cancel the future does not cancel the task.
+     * Returns a future for the result of a task. Cancelling the future does not cancel the task; use {@link #cancel} for that.
      *
-     * @param type what the task returns; wrapper types for primitives, {@code Void.class} for nothing
+     * <p>The future fails with the exception of the method, with a {@link java.util.concurrent.CancellationException} if the task was
+     * cancelled, or with a {@link HaException}. In particular, the future fails with a {@link TaskRejectedException} if the task has expired
+     * or was parked.
+     *
+     * @param taskId the {@linkplain DurableTask#id() id} of the task
+     * @param type the result type; a wrapper class for a primitive type, and {@code Void.class} for {@code void}
      */
     <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type);
 
     /**
-     * Cancels the task: it never begins, or its running attempt is interrupted within about a second. Takes effect immediately,
-     * even in a transaction that is later rolled back.
+     * Cancels a task. A waiting task never starts, and a running attempt is interrupted within about a second. The cancellation takes
+     * effect immediately, even in a transaction that is later rolled back.
      *
-     * @return false when it is unknown or final already
+     * @return false if the task does not exist or is already in a final state
      */
     boolean cancel(String taskId);
 }

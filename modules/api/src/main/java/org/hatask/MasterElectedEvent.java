@@ -3,11 +3,11 @@ package org.hatask;
 import java.time.Instant;
 
 /**
- * A node became master; published on every node.
+ * Reports that a node has become the master of the cluster. Published on every node.
  *
- * @param nodeId the new master
- * @param epoch its epoch
- * @param since when, by ZooKeeper's clock or the master's own
- * @param cause why there was a change
+ * @param nodeId the id of the new master
+ * @param epoch the epoch of the new master
+ * @param since the time of the change, by the clock of the coordination store or of the new master
+ * @param cause a human-readable reason for the change
  */
 public record MasterElectedEvent(String nodeId, long epoch, Instant since, String cause) {}

@@ -1,8 +1,8 @@
 package org.hatask;
 
 /**
- * This node became master.
+ * Reports that this node has become the master of the cluster. Published on that node only.
  *
- * @param epoch its epoch
+ * @param epoch the epoch of the new mastership
  */
 public record MasterGainedEvent(long epoch) {}

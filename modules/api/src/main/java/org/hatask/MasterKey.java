@@ -7,10 +7,16 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks the parameter of an {@link HaTask} method of a {@link HaTask#group()} whose argument says which master executes the call: of all
- * nodes, only one executes calls with the same key at any time. It may execute several of them at once.
+ * Marks the parameter of an {@link HaTask} method that selects the partition of a {@linkplain HaTask#group() group}, and therefore the
+ * master that executes the call. At any time, only one node executes the calls with a given key. That node may execute several of them
+ * concurrently.
  *
- * <p>The key is the argument's text; for the types that it may have see {@link BalanceKey}.
+ * <pre>
+ * &#64;HaTask(role = Role.MASTER, group = "accounts")
+ * public void book(&#64;MasterKey String account, BigDecimal amount) { ... }
+ * </pre>
+ *
+ * <p>The key is the text form of the argument. {@link BalanceKey} lists the allowed types.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

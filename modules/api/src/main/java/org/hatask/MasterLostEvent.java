@@ -1,9 +1,10 @@
 package org.hatask;
 
 /**
- * This node is no longer master. Published after the fact: what needs certainty calls {@link TaskContext#checkMaster()}.
+ * Reports that this node is no longer the master of the cluster. The event arrives after the loss, and so cannot protect a write. Use
+ * {@link TaskContext#checkMaster()} or {@link org.hatask.spi.JdbcFence} for that.
  *
- * @param epoch the epoch that ended
- * @param cause why
+ * @param epoch the epoch that has ended
+ * @param cause a human-readable reason for the loss
  */
 public record MasterLostEvent(long epoch, String cause) {}

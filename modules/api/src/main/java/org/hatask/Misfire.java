@@ -1,11 +1,16 @@
 package org.hatask;
 
-/** What becomes of planned times of a schedule at which nobody could begin it, as all nodes were down or the task was paused. */
+/**
+ * Determines how a schedule handles planned times at which no node could start the task, for example because all nodes were down or
+ * the task was paused.
+ *
+ * @see HaTask#misfire()
+ */
 public enum Misfire {
-    /** One run makes up for all of them, as soon as somebody can begin it. */
+    /** Starts one run for all missed times, as soon as possible. */
     RUN_ONCE,
-    /** Each gets a run of its own, one after the other. */
+    /** Starts one run for each missed time, one after the other. */
     RUN_ALL,
-    /** They are left out: a run that cannot begin within ten seconds waits for the next planned time. */
+    /** Skips the missed times. If a run cannot start within ten seconds, the schedule waits for the next planned time. */
     SKIP
 }

@@ -3,30 +3,30 @@ package org.hatask;
 import java.time.Instant;
 
 /**
- * This node thinks otherwise of a node than before. Published on the node that judges, about any node, itself included:
- * every node judges by the calls it makes, so two nodes may differ.
+ * Reports that this node's failure detector has changed the status of a node, which may be this node itself. Published on this node
+ * only. Each node evaluates its own calls, so two nodes may report different statuses for the same node.
  *
- * @param node the node that is judged
- * @param before what was thought of it
- * @param after what is thought of it now
- * @param reason why, as a sentence for people
- * @param since when it came about, by this node's clock
+ * @param node the node whose status has changed
+ * @param before the previous status
+ * @param after the new status
+ * @param reason a human-readable reason for the change
+ * @param since the time of the change, by this node's clock
  */
 public record NodeHealthChangedEvent(HaNode node, Status before, Status after, String reason, Instant since) {
 
-    /** What one node thinks of another. */
+    /** Classifies the health of a node. If too many nodes are unhealthy, they receive calls nevertheless. */
     public enum Status {
-        /** Gets its share of the work. */
+        /** The node is healthy and receives its normal share of calls. */
         UP,
-        /** Could not be reached: gets no work until it can be, but for a try now and then. */
+        /** The node could not be reached, and receives only an occasional trial call until one succeeds. */
         UNREACHABLE,
-        /** Too many of its answers were slow or did not come: gets no work for a while. */
+        /** Too many calls to the node were slow or got no response. The node is excluded for a period. */
         SICK,
-        /** A task on it does not end: gets no work until that has ended. */
+        /** A task on the node still runs after its timeout. The node is excluded until that task finishes. */
         SUSPECT,
-        /** Gets a few calls, whose outcome decides whether it is up again. */
+        /** The node receives a few calls, whose outcomes decide whether it has recovered. */
         PROBING,
-        /** Has recovered and gets a growing share of the work. */
+        /** The node has recovered and receives a growing share of calls. */
         RAMPING
     }
 }

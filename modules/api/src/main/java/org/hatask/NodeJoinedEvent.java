@@ -1,8 +1,9 @@
 package org.hatask;
 
 /**
- * A node joined the cluster; published on every node, also for the members found at the start.
+ * Reports that a node has joined the cluster. Published on every node. A starting node also publishes one event for each existing
+ * member.
  *
- * @param node the node
+ * @param node the new member
  */
 public record NodeJoinedEvent(HaNode node) {}

@@ -1,8 +1,8 @@
 package org.hatask;
 
 /**
- * A node left the cluster: stopped, died or was cut off.
+ * Reports that a node has left the cluster because it stopped, died or was cut off.
  *
- * @param node the node as it was last known
+ * @param node the last known description of the node
  */
 public record NodeLeftEvent(HaNode node) {}

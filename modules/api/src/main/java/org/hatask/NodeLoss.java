@@ -1,14 +1,17 @@
 package org.hatask;
 
 /**
- * Determines what happens to a started task when its node is lost, or when the engine interrupts the task for a shutdown, a
- * hand-over or a lost lease.
+ * Determines how a started task is handled when its node is lost, or when HA Task interrupts the task for a shutdown, a hand-over or a
+ * lost lease.
+ *
+ * @see HaTask#onNodeLoss()
  */
 public enum NodeLoss {
 
     /**
-     * A durable task or a scheduled run starts again, from its checkpoint, and uses up none of its {@link Retry#maxAttempts()}.
-     * The method should be idempotent. A direct call starts again only if the task has {@link HaTask#retry()}.
+     * A durable task or a scheduled run starts again and can read its {@linkplain TaskContext#checkpoint checkpoint}. This uses up
+     * none of its {@link Retry#maxAttempts()}. The method should be idempotent. A direct call starts again only if the task has {@link
+     * HaTask#retry()}.
      */
     RERUN,
 

@@ -1,17 +1,21 @@
 package org.hatask;
 
-/** What a call does on a node that has not the task's role. */
+/**
+ * Determines how a call is handled on a node that does not have the task's role.
+ *
+ * @see HaTask#offRole()
+ */
 public enum OffRole {
     /** The call is dispatched to a node that has the role. */
     FORWARD,
     /**
-     * The call does nothing and returns {@code null}, zero, {@code false} or a future completed with {@code null}. On a node
-     * that has the role the method runs there and is never sent elsewhere.
+     * The call does nothing and returns {@code null}, zero, {@code false} or a future completed with {@code null}. A direct call on a
+     * node that has the role runs on that node and is never forwarded.
      */
     SKIP,
     /**
-     * The call fails with {@link TaskRejectedException}. On a node that has the role the method runs there and is never
-     * sent elsewhere.
+     * The call fails with {@link TaskRejectedException}. A direct call on a node that has the role runs on that node and is never
+     * forwarded.
      */
     REJECT
 }

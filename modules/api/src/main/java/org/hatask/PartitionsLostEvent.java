@@ -3,10 +3,10 @@ package org.hatask;
 import java.util.Map;
 
 /**
- * This node is no longer master of parts of {@linkplain HaTask#group() groups}. Published after the fact: what needs certainty calls
- * {@link TaskContext#checkMaster()}.
+ * Reports that this node is no longer the master of partitions of {@linkplain HaTask#group() groups}. The event arrives after the
+ * loss, and so cannot protect a write. Use {@link TaskContext#checkMaster()} or {@link org.hatask.spi.JdbcFence} for that.
  *
- * @param epochs by partition, such as {@code accounts/17}: the epoch that ended
- * @param cause why
+ * @param epochs the epoch that has ended, by partition name, for example {@code accounts/17}
+ * @param cause a human-readable reason for the change
  */
 public record PartitionsLostEvent(Map<String, Long> epochs, String cause) {}

@@ -8,9 +8,17 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A bean that lives only on the primary: with {@code ha.topology=primary-backup} and {@code ha.standby=cold} it is made and
- * started when its node becomes primary, and stopped and destroyed when it no longer is. Everywhere else the annotation
- * means nothing and the bean is an ordinary one.
+ * Marks a bean that exists only on the primary node of a cold standby. Put it on the bean's class or on its {@code @Bean} method.
+ *
+ * <pre>
+ * &#64;Component
+ * &#64;PrimaryOnly
+ * class FeedPoller implements SmartLifecycle { ... }
+ * </pre>
+ *
+ * <p>With {@code ha.topology=primary-backup} and {@code ha.standby=cold}, the bean is created and started when its node is promoted.
+ * The bean is stopped and destroyed when its node is demoted. On a backup node, a call of the bean throws {@link StandbyException}.
+ * With other settings, the annotation has no effect.
  */
 @Documented
 @Inherited

@@ -6,13 +6,22 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Determines whether a method starts again after it has thrown an exception or timed out. For a direct call, it also applies to an
- * unknown outcome; for durable tasks and scheduled runs see {@link HaTask#onNodeLoss()}. Writing {@code maxAttempts} greater
- * than one means <em>at least once</em>: the method should be idempotent, and {@link TaskContext#taskId()}, the same for
- * all attempts, helps to make it so.
+ * Configures further attempts after a task has thrown an exception or timed out. For a direct call, these rules also apply when the
+ * executing node is lost. For the loss of a durable task or a scheduled run, see {@link HaTask#onNodeLoss()}.
  *
- * <p>Attempts that cannot have started (no connection, refused by the node) always move on to another node and are not
- * counted here. Neither are attempts that the engine interrupts for a shutdown, a hand-over or a lost lease.
+ * <pre>
+ * // Up to four attempts, with pauses of about 1s, 2s and 4s.
+ * &#64;HaTask(retry = &#64;Retry(maxAttempts = 4, delay = "1s", noRetryFor = IllegalArgumentException.class))
+ * public void upload(Document document) { ... }
+ * </pre>
+ *
+ * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent. {@link
+ * TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
+ *
+ * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
+ * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
+ *
+ * <p>Retries of direct calls are also limited per node by {@code ha.dispatch.retry-budget}.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -20,26 +29,41 @@ import java.lang.annotation.Target;
 public @interface Retry {
 
     /**
-     * How many attempts may fail, the first one included; at least 1. For a durable task it is what it was
-     * at the submission, while the pauses are those of the node that makes the attempt.
+     * Sets the maximum number of attempts, including the first one. Must be at least 1. For example, {@code maxAttempts = 3} allows
+     * two retries.
+     *
+     * <p>A durable task keeps the value that applied at its submission. All other attributes come from the node that executes the
+     * attempt.
      */
     int maxAttempts() default 1;
 
-    /** Pause before the second attempt, a duration such as {@code 100ms}; may hold <code>${…}</code>. */
+    /** Sets the pause before the second attempt, for example {@code delay = "2s"}. May contain <code>${...}</code> placeholders. */
     String delay() default "100ms";
 
-    /** Factor by which the pause grows from attempt to attempt; at least 1. */
+    /**
+     * Sets the factor by which the pause grows after each attempt. Must be at least 1. For example, {@code multiplier = 1} keeps the
+     * pause constant.
+     */
     double multiplier() default 2;
 
-    /** Longest pause between two attempts, a duration; may hold <code>${…}</code>. */
+    /** Limits the pause between two attempts, for example {@code maxDelay = "1m"}. May contain <code>${...}</code> placeholders. */
     String maxDelay() default "5s";
 
-    /** Share of the pause by which it is shortened or lengthened at random; 0 to less than 1. */
+    /**
+     * Sets the fraction by which each pause varies at random, so that callers do not retry at the same moment. Must be at least 0 and
+     * less than 1. For example, {@code jitter = 0.2} turns a pause of 1s into one between 800ms and 1200ms.
+     */
     double jitter() default 0.2;
 
-    /** Exceptions, with their subclasses, that are worth another attempt; empty means every exception. */
+    /**
+     * Lists the exceptions that cause a retry, including their subclasses, for example {@code retryFor = IOException.class}. The
+     * default is every exception.
+     */
     Class<? extends Throwable>[] retryFor() default {};
 
-    /** Exceptions, with their subclasses, that are not; wins over {@link #retryFor()}. */
+    /**
+     * Lists the exceptions that never cause a retry, including their subclasses, for example {@code noRetryFor =
+     * FileNotFoundException.class}. Takes precedence over {@link #retryFor()}.
+     */
     Class<? extends Throwable>[] noRetryFor() default {};
 }

@@ -1,14 +1,15 @@
 package org.hatask;
 
 /**
- * Which nodes may execute a task, and what a node is in the cluster. A node is {@link #MASTER} or {@link #WORKER}; a task
- * may also be for {@link #ANY} node.
+ * Names the role of a node, or the role that a node needs to execute a task.
+ *
+ * @see HaTask#role()
  */
 public enum Role {
-    /** The one elected node. */
+    /** The single node that was elected, or promoted by an operator. */
     MASTER,
-    /** Every node but the master. */
+    /** Every node except the master. */
     WORKER,
-    /** Every node. Never the role of a node. */
+    /** Every node. This value is for tasks only; a node is always {@link #MASTER} or {@link #WORKER}. */
     ANY
 }

@@ -3,13 +3,13 @@ package org.hatask;
 import java.time.Instant;
 
 /**
- * Nobody could begin a schedule when it was due, as all nodes were down or busy, or the task was paused. Published on the node that
- * begins it now, or sees that it is left out.
+ * Reports that no node started a scheduled run on time, for example because all nodes were down or busy, or the task was paused.
+ * Published on the node that starts the late run or skips it.
  *
- * @param task name of the task
- * @param schedule its id among the schedules of the task; empty for what {@code @Scheduled} says
+ * @param task the name of the task
+ * @param schedule the id among the schedules of the task; empty for the schedule of {@code @Scheduled}
  * @param plannedTime the first planned time that was missed
- * @param times how many have passed since, this one included; at most 10000 are counted
- * @param misfire what becomes of them
+ * @param times the number of missed times, including the first; counting stops at 10,000
+ * @param misfire the handling of the missed times
  */
 public record ScheduleMissedEvent(String task, String schedule, Instant plannedTime, int times, Misfire misfire) {}

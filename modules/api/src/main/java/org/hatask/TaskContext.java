@@ -7,30 +7,46 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
 /**
- * What a running task can know of itself. Bound to the thread that executes the method; a task that hands work to other
- * threads passes the context on by hand.
+ * Describes the running attempt to the method of a task.
+ *
+ * <pre>
+ * &#64;HaTask(delivery = Delivery.DURABLE)
+ * public void export(int pages) {
+ *     TaskContext context = TaskContext.current();
+ *     for (int page = context.checkpoint(Integer.class).orElse(0); page &lt; pages; page++) {
+ *         exportPage(page);
+ *         context.saveCheckpoint(page + 1);
+ *     }
+ * }
+ * </pre>
+ *
+ * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on explicitly or use {@link
+ * #callWith}.
  */
 public interface TaskContext {
 
-    /** The context of the task that this thread executes; empty elsewhere. */
+    /** Returns the context of the task that the current thread executes, or an empty value outside of a task. */
     static Optional<TaskContext> find() {
         return Optional.ofNullable(TaskContextHolder.CURRENT.get());
     }
 
     /**
-     * The context of the task that this thread executes.
+     * Returns the context of the task that the current thread executes.
      *
-     * @throws IllegalStateException when this thread executes none
+     * @throws IllegalStateException if the current thread does not execute a task
      */
     static TaskContext current() {
         return find().orElseThrow(() -> new IllegalStateException(
-                "No HA task is executed by this thread: TaskContext.current() works inside a method annotated with @HaTask, "
-                        + "on the thread that was called"));
+                "The current thread does not execute a task. Call TaskContext.current() in a method annotated with @HaTask,"
+                        + " or pass the context to this thread with TaskContext.callWith()."));
     }
 
     /**
-     * Calls {@code work} with {@code context} bound to this thread, and binds what was bound before afterwards. For the
-     * engine, for tasks with threads of their own and for tests of task methods.
+     * Calls {@code work} on the current thread with {@code context} bound, and then restores the previous binding. Use this in threads
+     * that a task starts, and in unit tests of task methods.
+     *
+     * @return the result of {@code work}
+     * @throws Exception if {@code work} throws
      */
     static <T> T callWith(TaskContext context, Callable<T> work) throws Exception {
         TaskContext outer = TaskContextHolder.CURRENT.get();
@@ -42,21 +58,27 @@ public interface TaskContext {
         }
     }
 
-    /** Name of the task. */
+    /** Returns the {@linkplain HaTask#name() name} of the task. */
     String taskName();
 
-    /** Id of the execution: the same for all attempts, on whatever node. */
+    /** Returns the id of the call. All attempts of a call have the same id, on every node. */
     String taskId();
 
-    /** Returns the number of this attempt, from 1. Interrupted and lost attempts are numbered too, so it may exceed {@code maxAttempts}. */
+    /**
+     * Returns the number of this attempt, starting at 1. Interrupted and lost attempts are numbered too, so the number may exceed
+     * {@link Retry#maxAttempts()}.
+     */
     int attempt();
 
-    /** Epoch of the master under which a task for the {@link Role#MASTER} runs; empty for other roles. */
+    /**
+     * Returns the epoch in which this {@link Role#MASTER} task runs, or an empty value for other roles. The epoch increases with every
+     * new master, so it can serve as a fencing token.
+     */
     OptionalLong epoch();
 
     /**
-     * The part of a {@link HaTask#group()} that this attempt is for, such as {@code accounts/17}: {@link #epoch()} counts its masters.
-     * Empty for tasks without a group.
+     * Returns the name of this attempt's partition, for example {@code accounts/17}, or an empty string if the task has no {@linkplain
+     * HaTask#group() group}. For a task with a group, {@link #epoch()} is the epoch of this partition.
      */
     default String partition() {
         return "";
@@ -78,56 +100,63 @@ public interface TaskContext {
         return Optional.empty();
     }
 
-    /** Returns the time left for this attempt: zero when it is over, and a year or more if the attempt has no timeout. */
+    /**
+     * Returns the time until this attempt times out. The result is zero after the timeout, and at least a year if there is no timeout.
+     */
     Duration remaining();
 
-    /** Id of the node whose call this is; may be this node. */
+    /** Returns the id of the node that made the call, which may be this node. */
     String callerNode();
 
     /**
-     * Whether nobody waits for this attempt any more: the caller gave up, time ran out, or the mastership is over. The
-     * thread was interrupted then.
+     * Returns whether this attempt should stop, for example because the caller has cancelled it, the timeout has passed, or the node
+     * has lost its mastership. HA Task also interrupts the thread in these cases.
      */
     boolean isCancelled();
 
     /**
-     * Says how far the task has come, for people to read. It is written soon, and of several texts only the newest; what does
-     * not fit into 200 characters is cut off. Does nothing in a task that is not durable.
+     * Reports the progress of a durable task as a human-readable text, which appears in {@link DurableTask#progress()}. The text is
+     * stored asynchronously, so a later text may replace it before it is written. Texts are truncated to 200 characters. Does nothing
+     * if the task is not durable.
      */
     default void progress(String text) {}
 
     /**
-     * What the task saved last, in this attempt or in one before; empty when it saved nothing, or is not durable.
+     * Returns the latest value that this attempt or an earlier one has passed to {@link #saveCheckpoint}. Returns an empty value if
+     * there is none, or if the task is not durable.
      *
-     * @param type class of what was saved, or a superclass
-     * @throws HaException when what was saved is no such thing
+     * @param type the class of the saved value, or a superclass
+     * @throws HaException if the saved value cannot be read as that type
      */
     default <T> Optional<T> checkpoint(Class<T> type) {
         return Optional.empty();
     }
 
     /**
-     * Saves how far a durable task has come, so that its next attempt can go on from there, on whatever node. Returns when it
-     * is safe, and so may block for as long as the store does not answer. A task that was interrupted may call this method once more,
-     * also with the interrupt flag set.
+     * Saves the state of a durable task, so that a later attempt on any node can resume from it. Blocks until the value is stored,
+     * which can take long during a store outage. A task that was interrupted may call this method once more, even with the interrupt
+     * flag set.
      *
-     * @param value anything that a task could return; not null
-     * @throws TaskStoreException when it is too large, or this attempt does not count any more: another one may have begun, and
-     *     this one should end
-     * @throws IllegalStateException when the task is not durable
-     * @throws IllegalArgumentException when the value is null
+     * @param value any value that a task could return; not null
+     * @throws TaskStoreException if the value is too large, or this attempt no longer owns the task. In the second case another
+     *     attempt may have started, and the method should stop
+     * @throws IllegalStateException if the task is not durable
+     * @throws IllegalArgumentException if the value is null
      */
     default void saveCheckpoint(Object value) {
         throw new IllegalStateException(
-                "Task " + taskName() + " is not durable, so nothing of it is kept: annotate it with"
-                        + " @HaTask(delivery = DURABLE) to save a checkpoint");
+                "Task " + taskName() + " is not durable, so it cannot save a checkpoint. Annotate it with"
+                        + " @HaTask(delivery = DURABLE).");
     }
 
     /**
-     * Makes sure that this node still is the master of {@link #epoch()}: to be called before an effect that only the master
-     * may have. Does nothing in tasks for other roles. Once this method has thrown, the attempt counts as interrupted.
+     * Checks that this node is still the master of {@link #epoch()}. Call this immediately before an action that only the master may
+     * perform. Does nothing in tasks with other roles. After this method has thrown, the attempt counts as interrupted.
      *
-     * @throws StaleEpochException when the mastership is over or no longer certain
+     * <p>The process can still be paused between the check and the action. {@link org.hatask.spi.JdbcFence} closes this gap for
+     * database writes.
+     *
+     * @throws StaleEpochException if this node has lost the mastership, or its lease has expired
      */
     void checkMaster();
 }

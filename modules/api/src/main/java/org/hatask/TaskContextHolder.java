@@ -1,6 +1,6 @@
 package org.hatask;
 
-/** Keeps the context of the running task; owned by the thread. */
+/** Holds the context of the task that the current thread executes. */
 final class TaskContextHolder {
 
     static final ThreadLocal<TaskContext> CURRENT = new ThreadLocal<>();

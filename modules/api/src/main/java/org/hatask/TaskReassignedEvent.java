@@ -1,14 +1,14 @@
 package org.hatask;
 
 /**
- * A durable task was taken from a node that died, or could not renew its lease. Published on the node that noticed, once per
- * task in the cluster.
+ * Reports that a durable task was recovered from a node that died or could not renew its lease. Published only on the node that
+ * performed the recovery.
  *
- * @param task name of the task
- * @param taskId its id
- * @param fromNode id of the node that had it
- * @param state what follows: {@link TaskState#PENDING} when another node takes it, {@link TaskState#FAILED} when it may have
- *     run and must not run twice, {@link TaskState#PARKED} when several nodes died with it, {@link TaskState#CANCELLED} when
- *     that was wanted
+ * @param task the name of the task
+ * @param taskId the id of the task
+ * @param fromNode the id of the node that had claimed the task
+ * @param state the new state: {@link TaskState#PENDING} if the task will run again, {@link TaskState#FAILED} if it may have run and
+ *     must not run twice, {@link TaskState#PARKED} if several nodes died while executing it, or {@link TaskState#CANCELLED} if a
+ *     cancellation had been requested
  */
 public record TaskReassignedEvent(String task, String taskId, String fromNode, TaskState state) {}

@@ -1,35 +1,41 @@
 package org.hatask;
 
-/** How far a durable task has come. Its record says who makes which step. */
+/** Lists the states of a durable task. A task normally moves from {@link #PENDING} through {@link #RUNNING} to {@link #SUCCEEDED}. */
 public enum TaskState {
-    /** Recorded; waits for its time, and for a node that can execute it. */
+    /** The task is stored and waits for its due time, or for a suitable node. */
     PENDING,
-    /** Given to a node, which has not begun. */
+    /** A node has claimed the task, but no attempt has started. */
     LEASED,
-    /** Its method is about to be called, or has been. */
+    /** An attempt is recorded. The method is running or is about to be called. */
     RUNNING,
-    /** An attempt failed; the next one follows after a pause. */
+    /** An attempt has failed, and the next one starts after a pause. */
     RETRY_WAIT,
-    /** Its method returned. Final. */
+    /** The method has returned. This state is final. */
     SUCCEEDED,
-    /** Its last attempt failed, nobody knows what became of it, or its time to live was over. Final, unless an operator retries it. */
+    /**
+     * The last attempt failed or has an unknown outcome, or the time to live has expired. Only an operator's retry changes this final
+     * state.
+     */
     FAILED,
-    /** Cancelled by the application or an operator. Final. */
+    /** The application or an operator has cancelled the task. This state is final. */
     CANCELLED,
-    /** Laid aside: nodes died while they executed it, or no node can read it. Waits for an operator. */
+    /**
+     * The task is suspended, because several nodes died while executing it or because it cannot be read. An operator must retry or
+     * cancel it.
+     */
     PARKED;
 
-    /** Whether nothing but an operator's retry changes it any more. */
+    /** Returns whether the state is {@link #SUCCEEDED}, {@link #FAILED} or {@link #CANCELLED}. */
     public boolean isFinal() {
         return this == SUCCEEDED || this == FAILED || this == CANCELLED;
     }
 
-    /** Whether it goes on by itself. */
+    /** Returns whether the task proceeds without an operator, which is the case unless the state is final or {@link #PARKED}. */
     public boolean isOpen() {
         return this == PENDING || this == LEASED || this == RUNNING || this == RETRY_WAIT;
     }
 
-    /** Whether a node has it in hand. */
+    /** Returns whether a node has claimed the task, which is the case in {@link #LEASED} and {@link #RUNNING}. */
     public boolean isHeld() {
         return this == LEASED || this == RUNNING;
     }

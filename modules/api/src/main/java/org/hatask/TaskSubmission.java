@@ -2,38 +2,54 @@ package org.hatask;
 
 import java.time.Duration;
 
-/** A durable task about to be submitted. Nothing is recorded before {@link #submit()}. Not thread-safe. */
+/**
+ * Collects the options for the submission of one durable task. Obtain an instance from {@link HaTasks#prepare}. Nothing is stored
+ * before {@link #submit()}. Not thread-safe.
+ */
 public interface TaskSubmission {
 
     /**
-     * A second submission of the same task with the same key records nothing and returns what became of the first, whatever
-     * its arguments, delay and time to live. So it is for as long as the first is kept, which is until it has been over for
-     * {@code ha.durable.retention} (with {@code zookeeper} less, when very many have ended), also when it is FAILED or CANCELLED:
-     * to try it again takes an operator's retry or another key.
+     * Sets a key that prevents duplicate submissions. A later submission with the same task name and key stores nothing and returns
+     * the existing task, even if its arguments or options differ.
+     *
+     * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
+     * for {@code ha.durable.retention}; the {@code zookeeper} store deletes it earlier if very many tasks have finished. To repeat the
+     * work, use another key or let an operator retry the task.
      *
      * @param key 1 to 200 characters
+     * @return this submission
      */
     TaskSubmission idempotencyKey(String key);
 
-    /** The task does not begin before this time has passed: zero to 36500 days. */
+    /**
+     * Delays the first attempt.
+     *
+     * @param delay the time from the submission, zero to 36,500 days
+     * @return this submission
+     */
     TaskSubmission startAfter(Duration delay);
 
     /**
-     * If it has not begun when this time has passed since the submission, it never does, and is {@link TaskState#FAILED}. So is
-     * one that failed and whose next attempt would begin later.
+     * Sets the time after which no attempt may start. A task that still waits for its first attempt or for a retry then becomes {@link
+     * TaskState#FAILED}. A running attempt is not stopped, and an interrupted or lost attempt is still repeated.
      *
-     * @param time more than zero, at most 36500 days, and longer than the delay
+     * @param time the time from the submission; positive, at most 36,500 days, and longer than the {@linkplain #startAfter delay}
+     * @return this submission
      */
     TaskSubmission timeToLive(Duration time);
 
     /**
-     * Stores the task. In an open transaction the task is stored only if that transaction commits: as part of the transaction if the
-     * {@code jdbc} store can join it, otherwise right after the commit, and then a failure is thrown by the commit. Without an open
-     * transaction, which includes the callbacks after a commit or rollback, the task is stored when this method returns.
+     * Stores the task. Without an open transaction, the task is stored when this method returns. This also applies in the callbacks
+     * after a commit or rollback.
      *
-     * @throws IllegalArgumentException when its time to live is over before its delay is
-     * @throws TaskStoreException when the store cannot be reached, is full, the arguments are too large, or the transaction is
-     *     routed to a database that no node polls; the task is not recorded then, or the message says that this is not known
+     * <p>In an open transaction, the task is stored only if the transaction commits. The {@code jdbc} store joins the transaction if
+     * it can. Otherwise the task is stored right after the commit, and the commit throws if that fails.
+     *
+     * @return the stored task, or the existing task with the same idempotency key
+     * @throws IllegalArgumentException if the time to live is not longer than the delay
+     * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, or the transaction is routed to a
+     *     database that no node polls. The task is then not stored, except that the outcome of a {@link
+     *     org.hatask.spi.StoreUnavailableException} may be unknown
      */
     DurableTask submit();
 }

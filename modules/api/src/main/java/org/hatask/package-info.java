@@ -1,4 +1,17 @@
-/** What a user of HA Task imports: the annotation, the view of the cluster, the context of a task, events and errors. */
+/**
+ * Contains the API of HA Task. Start with {@link org.hatask.HaTask}, which turns a bean method into a task of the cluster.
+ *
+ * <ul>
+ *   <li>{@link org.hatask.TaskContext} describes the running attempt to the method.
+ *   <li>{@link org.hatask.HaCluster}, {@link org.hatask.HaTasks} and {@link org.hatask.HaSchedules} are beans for membership, durable
+ *       tasks and schedules.
+ *   <li>The records named {@code *Event} are Spring application events. Receive them with {@code @EventListener}. They are published
+ *       asynchronously on a thread of HA Task, so a slow listener delays later events.
+ *   <li>{@link org.hatask.HaException} is the base class of the exceptions.
+ * </ul>
+ *
+ * <p>A parameter or result may be null only if it is marked {@code @Nullable}.
+ */
 @NullMarked
 package org.hatask;
 

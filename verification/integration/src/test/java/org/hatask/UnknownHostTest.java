@@ -36,7 +36,7 @@ class UnknownHostTest {
                 assertThat(warnings(output))
                         .singleElement()
                         .asString()
-                        .contains("does not know ZooKeeper's host 'nowhere.invalid'", "ha.zookeeper.connect-string");
+                        .contains("Cannot resolve the ZooKeeper host 'nowhere.invalid'", "ha.zookeeper.connect-string");
                 assertThat(output.getAll()).doesNotContain("\tat ");
             });
         }

@@ -136,7 +136,10 @@ class ZooKeeperAclTest {
 
         nodes.start("n2", "ha.zookeeper.auth=" + CREDENTIALS);
 
-        await().until(() -> output.getOut().contains("or by somebody else, and are open to others"));
+        await().until(
+                        () -> output.getOut()
+                                .contains(
+                                        "are open to other clients. They were created before the property was set, or by another client"));
         assertThat(output).contains("/ha/test/epoch", "deleteall /ha/test in zkCli.sh");
         assertThat(nodes.bean("n2", Coordination.class).status().problem()).contains("ha.zookeeper.auth is set, but");
 
@@ -163,7 +166,7 @@ class ZooKeeperAclTest {
 
         await().untilAsserted(() -> assertThat(
                         nodes.bean("n1", Coordination.class).status().problem())
-                .contains("/ha/test in ZooKeeper", "open to others"));
+                .contains("/ha/test are open to other clients"));
     }
 
     @Test

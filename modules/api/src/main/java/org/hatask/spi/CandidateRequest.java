@@ -5,8 +5,8 @@ import org.hatask.Balance;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a call for which a custom balancing strategy chooses a node. It is the context of the request that Spring Cloud
- * LoadBalancer passes to the strategy of the service {@code ha-task}. Use it only until the strategy returns.
+ * Describes a call for which a custom balancing strategy chooses a node. This object is the context of the request that Spring Cloud
+ * LoadBalancer passes to the strategy of the service {@code ha-task}. Use the object only until the strategy returns.
  *
  * <p>The nodes are instances of Spring Cloud's {@code ServiceInstance}. Callers pass that class, because this package does not depend on
  * Spring Cloud. The instance id is the node id, and the metadata has {@code weight} and, if the node has one, {@code zone}.

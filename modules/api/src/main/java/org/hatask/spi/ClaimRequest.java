@@ -8,11 +8,12 @@ import java.util.Set;
 import org.hatask.NodeLoss;
 
 /**
- * Describes the tasks that a worker asks {@link TaskStore#claim} for.
+ * Describes the tasks that a worker requests from {@link TaskStore#claim}.
  *
  * @param holder the worker and its node
  * @param tasks the tasks that the worker may execute now, by name
- * @param leaveToOthers how long a due task whose last attempt ran on this node is left to other nodes, if any can execute it
+ * @param leaveToOthers how long a due task whose last attempt ran on this node is reserved for other nodes, if any can execute the
+ *     task
  * @param atMost the maximum number of tasks, at least 1
  * @param inAdvance whether some of the tasks may briefly wait for a slot
  */
@@ -41,16 +42,17 @@ public record ClaimRequest(
     /** Returns whether the worker may claim the task, which must be due. */
     public boolean matches(TaskRecord task, Instant now) {
         Claimable wanted = tasks.get(task.task());
-        boolean mine = holder.nodeId().equals(task.lastNode());
+        boolean ranHere = holder.nodeId().equals(task.lastNode());
         return wanted != null
                 && task.signature().equals(wanted.signature())
-                && !(mine
+                && !(ranHere
                         && !wanted.others().isEmpty()
                         && task.dueAt().plus(leaveToOthers).isAfter(now));
     }
 
     /**
-     * Returns the task as claimed by the worker, with the same version. It is RUNNING if {@link #startsWithClaim} holds, and otherwise LEASED.
+     * Returns the task as claimed by the worker, with the same version. The state is RUNNING if {@link #startsWithClaim} is true, and
+     * otherwise LEASED.
      *
      * @param task a task that the request {@link #matches}
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT

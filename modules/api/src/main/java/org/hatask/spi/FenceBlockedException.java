@@ -12,8 +12,8 @@ public class FenceBlockedException extends HaException {
     /**
      * Creates the exception.
      *
-     * @param problem the fence, the caller's epoch and the cause
-     * @param remedy the remedy
+     * @param problem a sentence that names the fence, the caller's epoch and the cause
+     * @param remedy a sentence that describes how to release the lock
      */
     public FenceBlockedException(String problem, String remedy, @Nullable Throwable cause) {
         super(problem, remedy, cause);

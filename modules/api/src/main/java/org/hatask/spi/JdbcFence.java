@@ -19,7 +19,7 @@ import org.hatask.StaleEpochException;
  * <p>Pass the fence before the transaction reads anything. Otherwise MySQL at repeatable read shows the data from before the wait. A
  * rejected transaction cannot commit, even if the caller catches the exception.
  *
- * <p>Inject the bean of this type, or use the {@link Factory} for another data source. A fence is thread-safe. It works with every
+ * <p>Inject the bean of this type, or use the {@link Factory} for another data source. A fence is thread-safe. Fences work with every
  * Spring transaction manager that binds its connection to the {@link DataSource}: JDBC, JPA and JTA.
  *
  * <p>A caller waits for a writer of this node as long as the database and the transaction's timeout allow. The transaction of a
@@ -66,7 +66,7 @@ public interface JdbcFence {
     interface Factory {
 
         /**
-         * Creates a fence. Return it from a {@code @Bean} method, so that its table is checked at startup, or created on H2.
+         * Creates a fence. Return the fence from a {@code @Bean} method, so that its table is checked at startup, or created on H2.
          *
          * @param dataSource the data source of the transactions that pass the fence
          * @param table the name of the table, with its schema if it needs one

@@ -3,7 +3,7 @@ package org.hatask.spi;
 import org.hatask.TaskStoreException;
 import org.jspecify.annotations.Nullable;
 
-/** Signals that the task store did not answer, so the effect of the call is unknown. The call may be repeated later. */
+/** Signals that the task store did not respond, so the effect of the call is unknown. The call may be repeated later. */
 public class StoreUnavailableException extends TaskStoreException {
 
     /** Creates the exception with a message and an optional cause. */

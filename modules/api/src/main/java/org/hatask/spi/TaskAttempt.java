@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodeId the id of the executing node
  * @param epoch the epoch of the master for a MASTER task, and otherwise 0
  * @param startedAt the time just before the method was called
- * @param endedAt when the attempt finished; null while it runs
+ * @param endedAt when the attempt finished; null until then
  * @param end the outcome; null while the attempt runs
  * @param error the error message, or null
  * @param onNodeLoss as declared on the node of this attempt; the node that handles the loss may have another version of the task
@@ -36,13 +36,13 @@ public record TaskAttempt(
         SUCCEEDED,
         /** The method threw. */
         FAILED,
-        /** It took longer than the task's timeout. */
+        /** The attempt exceeded the task's timeout. */
         TIMED_OUT,
         /** The engine stopped the attempt for a shutdown, a hand-over or a lost lease. */
         INTERRUPTED,
-        /** The node was lost before it recorded an outcome. */
+        /** The node was lost before recording an outcome. */
         LOST,
-        /** It was interrupted by a cancellation. */
+        /** A cancellation interrupted the attempt. */
         CANCELLED
     }
 
@@ -60,8 +60,8 @@ public record TaskAttempt(
     }
 
     /** Returns this attempt with an outcome, and with an error message unless that is null. */
-    public TaskAttempt ended(Instant now, End how, @Nullable String message) {
-        return new TaskAttempt(number, nodeId, epoch, startedAt, now, how, message, onNodeLoss, excused);
+    public TaskAttempt ended(Instant now, End outcome, @Nullable String message) {
+        return new TaskAttempt(number, nodeId, epoch, startedAt, now, outcome, message, onNodeLoss, excused);
     }
 
     /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */

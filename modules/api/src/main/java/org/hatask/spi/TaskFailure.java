@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Describes why a task failed or was parked.
  *
  * @param kind the kind of failure
- * @param message a description for operators; it is shortened to one line of {@value #MAX_MESSAGE} characters
+ * @param message a description for operators, shortened to one line of {@value #MAX_MESSAGE} characters
  * @param error the serialized exception of the method, or null
  */
 public record TaskFailure(

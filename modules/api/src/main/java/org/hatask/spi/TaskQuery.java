@@ -26,11 +26,11 @@ public record TaskQuery(
     public TaskQuery {
         states = Set.copyOf(states);
         if (atMost < 1 || atMost > MAX) {
-            throw new IllegalArgumentException("A page has 1 to " + MAX + " tasks, not " + atMost);
+            throw new IllegalArgumentException("The page size must be 1 to " + MAX + ", not " + atMost);
         }
     }
 
-    /** Returns whether the task belongs in the list. A dormant schedule does not, because it is no pending work. */
+    /** Returns whether the task belongs in the list. A dormant schedule does not, because it is not pending work. */
     public boolean matches(TaskRecord candidate) {
         return !(candidate.hasDormantSignature() && candidate.waitsForItsNextRun())
                 && (task == null || task.equals(candidate.task()))
@@ -39,7 +39,7 @@ public record TaskQuery(
     }
 
     /**
-     * Marks a place in a list. It remains valid if its task is deleted.
+     * Marks a position in a list. The position remains valid if its task is deleted.
      *
      * @param submittedAt the submission time of the task, truncated to milliseconds
      * @param id the id of the task
@@ -74,12 +74,12 @@ public record TaskQuery(
                     return new Position(
                             Instant.ofEpochMilli(Long.parseLong(text.substring(0, end))), text.substring(end + 1));
                 } catch (IllegalArgumentException e) {
-                    // It is told below what it should be.
+                    // The exception below describes the expected form.
                 }
             }
             throw new IllegalArgumentException(
-                    "'after' must be what 'next' of the page before said, such as 1700000000000" + SEPARATOR
-                            + "3f9a-d1: milliseconds and the id of a task. Leave it out for the first page.");
+                    "'after' must be the value of 'next' from the previous page, for example 1700000000000" + SEPARATOR
+                            + "3f9a-d1 (milliseconds and a task id). Omit it for the first page.");
         }
 
         /** Returns whether the task comes after this position in a list. */

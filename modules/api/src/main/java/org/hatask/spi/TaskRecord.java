@@ -101,14 +101,14 @@ public record TaskRecord(
                 "its id, name or signature contains a control character");
         submittedBy = StoredValues.oneLine(submittedBy);
         progress = progress == null ? null : StoredValues.oneLine(progress);
-        check(state.isHeld() == (lease != null), "its state does not go with its worker");
-        check(state != TaskState.RUNNING || !attempts.isEmpty(), "it runs in no attempt");
-        check(state.isFinal() == (endedAt != null), "its state does not go with the time of its end");
+        check(state.isHeld() == (lease != null), "its lease does not match its state");
+        check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
+        check(state.isFinal() == (endedAt != null), "its end time does not match its state");
     }
 
-    private static void check(boolean sound, String why) {
-        if (!sound) {
-            throw new IllegalArgumentException(why);
+    private static void check(boolean valid, String problem) {
+        if (!valid) {
+            throw new IllegalArgumentException(problem);
         }
     }
 
@@ -269,9 +269,8 @@ public record TaskRecord(
                 recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""));
     }
 
-    /** Returns the task as the application sees it. */
+    /** Returns the snapshot of the task that the public API exposes. */
     public DurableTask view() {
-        /** Returns the id of the node of the last attempt, or null before the first. */
         String node = lease != null ? lease.nodeId() : lastNode();
         return new DurableTask(
                 id,
@@ -288,7 +287,7 @@ public record TaskRecord(
                 failure == null ? null : failure.message());
     }
 
-    /** Id of the node that made the last attempt; null before the first. */
+    /** Returns the id of the node of the last attempt, or null before the first attempt. */
     public @Nullable String lastNode() {
         TaskAttempt last = lastAttempt();
         return last == null ? null : last.nodeId();
@@ -308,7 +307,7 @@ public record TaskRecord(
         EnumSet<TaskState> allowed = EnumSet.of(first, others);
         if (!allowed.contains(state)) {
             throw new IllegalStateException(
-                    "Task " + this + " cannot make this step: it would have to be one of " + allowed);
+                    "Task " + this + " cannot make this transition, because its state is not one of " + allowed);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.Set;
  * writes it as a new {@link TaskRecord}; the store only ensures that a record replaces the version from which it was made. Test an
  * implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code ha-store-tests}.
  *
- * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the store does not answer
+ * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the store does not respond
  * in reasonable time, and the effect of the call is then unknown. Any other {@link org.hatask.TaskStoreException} means that the call had
  * no effect. No argument or result is null. A record that cannot be read is left out of all results, logged once and counted in
  * {@link #counts}.
@@ -111,7 +111,7 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Claims tasks for a worker, earliest due time first. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
-     * and the request {@linkplain ClaimRequest#matches wants} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
+     * and the request {@linkplain ClaimRequest#matches matches} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
      * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
      *
      * @return the claimed tasks with their new versions, RUNNING or LEASED; empty if the worker is not registered
@@ -144,7 +144,7 @@ public interface TaskStore extends AutoCloseable {
      */
     List<WaitingTasks> waiting();
 
-    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches wants}, the last submitted first. */
+    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
@@ -161,7 +161,7 @@ public interface TaskStore extends AutoCloseable {
     int prune(Instant endedBefore, int atMost);
 
     /**
-     * Does a bounded amount of the store's own maintenance. Every node calls it from time to time.
+     * Does a bounded amount of the store's own maintenance. Every node calls this method from time to time.
      *
      * @return whether more may be left to do
      */
@@ -171,7 +171,7 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Does a bounded part of the work of finding tasks that this node has no key for, and of encrypting tasks with the current key. Every
-     * node calls it about once a second.
+     * node calls this method about once a second.
      *
      * @return whether more work is due at once
      */

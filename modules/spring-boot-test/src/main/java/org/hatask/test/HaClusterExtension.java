@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** Gives tests their cluster, and ends it with what it was made for: a test, or all tests of a class. */
+/** Injects the {@link HaTestCluster}, and closes it at the end of the test or test class for which it was created. */
 final class HaClusterExtension implements ParameterResolver, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
     private static final Namespace NAMESPACE = Namespace.create(HaClusterExtension.class);
@@ -23,12 +23,12 @@ final class HaClusterExtension implements ParameterResolver, BeforeEachCallback,
         return parameter.getParameter().getType() == HaTestCluster.class;
     }
 
-    /** One that was made for the class is found from its tests. */
+    /** Reuses the cluster of the test class if there is one, because JUnit's store also searches the parent contexts. */
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        HaTestCluster known = store(context).get(HaTestCluster.class, HaTestCluster.class);
-        if (known != null) {
-            return known;
+        HaTestCluster existing = store(context).get(HaTestCluster.class, HaTestCluster.class);
+        if (existing != null) {
+            return existing;
         }
         HaTestCluster cluster = new HaTestCluster(context.getRequiredTestClass());
         store(context).put(HaTestCluster.class, cluster);

@@ -9,13 +9,28 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test class whose tests have a cluster: several nodes of the application in this process, which find each other in memory and nobody
- * else. A test takes it as a parameter of type {@link HaTestCluster}, and has one of its own; who takes it in {@code @BeforeAll}, or in the
- * constructor of a test with {@code Lifecycle.PER_CLASS}, has it for all.
+ * Runs a JUnit test against several nodes of the application in one JVM. The nodes coordinate and communicate in memory, so the test
+ * needs no ZooKeeper server and no network.
  *
- * <p>The application is found, and each node's context made, as for {@code @SpringBootTest} with a mock web environment:
- * {@code @ActiveProfiles}, {@code @TestPropertySource}, {@code @Import}, {@code @TestConfiguration} and the like count for every node.
- * The test itself is on no node: injected fields, {@code @Sql} and the like are refused with what to write instead.
+ * <pre>
+ * &#64;HaClusterTest(nodes = 3)
+ * class ReportsTest {
+ *     &#64;Test
+ *     void survivesTheLossOfTheMaster(HaTestCluster cluster) {
+ *         cluster.killMaster();
+ *         assertThat(cluster.master().bean(Reports.class).render()).isNotNull();
+ *     }
+ * }
+ * </pre>
+ *
+ * <p>A test method with a {@link HaTestCluster} parameter gets a new cluster. To share one cluster among all tests of a class, declare
+ * the parameter in a {@code @BeforeAll} method, or in the constructor of a class with {@code Lifecycle.PER_CLASS}.
+ *
+ * <p>Each node's context is created as for {@code @SpringBootTest} with a mock web environment. Annotations such as {@code
+ * @ActiveProfiles}, {@code @TestPropertySource}, {@code @Import} and {@code @TestConfiguration} apply to every node.
+ *
+ * <p>The test instance belongs to no node. Injected fields, {@code @Sql} and similar annotations therefore fail the test, with a
+ * message that names the alternative.
  */
 @Documented
 @Inherited
@@ -24,12 +39,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(HaClusterExtension.class)
 public @interface HaClusterTest {
 
-    /** How many nodes there are: {@code n1}, {@code n2} and so on. The last one starts first, and so leads. 0 where the test {@linkplain HaTestCluster#add adds} all. */
+    /**
+     * Sets the number of nodes, which are named {@code n1}, {@code n2} and so on. The last node starts first and therefore becomes the
+     * master. Use 0 if the test {@linkplain HaTestCluster#add adds} all nodes itself.
+     */
     int nodes() default 3;
 
-    /** The configuration of the application; empty to look for it as {@code @SpringBootTest} does. */
+    /** Lists the configuration classes of the application. By default they are detected as for {@code @SpringBootTest}. */
     Class<?>[] classes() default {};
 
-    /** Properties of every node, as {@code name=value}. */
+    /** Lists properties for every node, each in the form {@code name=value}. */
     String[] properties() default {};
 }

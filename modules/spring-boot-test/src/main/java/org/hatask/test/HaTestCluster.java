@@ -33,11 +33,15 @@ import org.springframework.core.env.Environment;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
- * The nodes of an application in one process, with all that can happen to them. A test of a class with {@link HaClusterTest} takes it as a
- * parameter: all its nodes are up then, and the last one leads, unless the application's election strategy wants another.
+ * Controls the nodes of a {@link HaClusterTest} and injects faults. When the test receives the cluster, all nodes are running. The
+ * last node is the master, unless the application's election strategy chooses another one.
  *
- * <p>What happens to a node the others see at once, without waiting for the end of a session. What one JVM cannot do: a method that goes on
- * when its thread is interrupted goes on also on a killed node, and what it changes outside is changed; nobody gets its result.
+ * <p>The other nodes detect a fault immediately, without waiting for a session timeout. Methods that wait for the cluster fail after
+ * 30 seconds. Methods with a node id throw {@link IllegalArgumentException} if the id is unknown, and {@link IllegalStateException} if
+ * they need a running node and the node is not running.
+ *
+ * <p>All nodes share one JVM, so a thread cannot be killed. A method that ignores the interrupt keeps running on a killed node, and
+ * its side effects still occur. Its result is discarded.
  */
 public final class HaTestCluster {
 
@@ -46,18 +50,18 @@ public final class HaTestCluster {
     private final Class<?> test;
     private final HaClusterTest settings;
 
-    /** Of its own, so that the epochs of another test are none of this one's in a database that both use. */
+    /** Unique per cluster, so that tests that share a database do not share epochs. */
     private final String name = "test-" + UUID.randomUUID().toString().substring(0, 8);
 
     private final MemoryServer coordination = new MemoryServer();
     private final MemoryNetwork network = new MemoryNetwork();
     private final MovableClock clock = new MovableClock();
-    /** By cluster name. */
+    /** The in-memory task stores, by cluster name. */
     private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
 
     private final RunRecorder runs = new RunRecorder();
 
-    /** Replaced when one is added: threads of the test may be reading it. */
+    /** Copied on write, because other threads of the test may be reading the map. */
     private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
 
     private boolean hasDatabase;
@@ -75,12 +79,12 @@ public final class HaTestCluster {
     }
 
     /**
-     * A task was begun on a node.
+     * Records the start of an attempt on a node.
      *
-     * @param task its name
-     * @param node id of the node
-     * @param taskId id of the execution, the same for all its attempts
-     * @param attempt its number, from 1
+     * @param task the name of the task
+     * @param node the id of the executing node
+     * @param taskId the id of the call, which is the same for all its attempts
+     * @param attempt the number of the attempt, starting at 1
      */
     public record Run(String task, String node, String taskId, int attempt) {}
 
@@ -89,14 +93,14 @@ public final class HaTestCluster {
         Collections.reverse(lastFirst);
         for (HaTestNode node : lastFirst) {
             node.start(List.of());
-            awaitUntil("a node leads", () -> findMaster() != null);
+            awaitUntil("a master is elected", () -> findMaster() != null);
         }
         awaitAgreementOnMembers();
         awaitAgreementOnMaster();
     }
 
     private void awaitAgreementOnMaster() {
-        awaitUntil("all nodes know who leads", this::agreeOnMaster);
+        awaitUntil("all nodes agree on the master", this::agreeOnMaster);
     }
 
     private boolean agreeOnMaster() {
@@ -117,8 +121,8 @@ public final class HaTestCluster {
         return name.equals(node.clusterName());
     }
 
-    /** Nodes share what a cluster has, and the database that Spring Boot makes for tests: the first one sets it up. */
-    NodeProcess startProcess(HaTestNode node, List<String> more) {
+    /** Starts a node. All nodes share Spring Boot's embedded test database, so only the first node initializes the schema. */
+    NodeProcess startProcess(HaTestNode node, List<String> additional) {
         List<String> properties = new ArrayList<>(List.of(
                 "ha.enabled=true",
                 "ha.task-store.encrypt=false", // Encryption would need the key of production.
@@ -130,7 +134,7 @@ public final class HaTestCluster {
             properties.addAll(List.of("spring.sql.init.mode=never", "spring.jpa.hibernate.ddl-auto=none"));
         }
         hasDatabase = true;
-        properties.addAll(more);
+        properties.addAll(additional);
         TaskStoreConnection tasks = new TaskStoreConnection(clock);
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();
         TaskObserver observer = runs.observer(node.id(), process);
@@ -156,7 +160,8 @@ public final class HaTestCluster {
                     cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
             beans.registerSingleton("haTaskStore", tasks.wrap(store));
         }
-        // When all conditions have been looked at: where somebody observes tasks, they are not measured.
+        // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
+        // task metrics.
         context.addBeanFactoryPostProcessor(complete -> complete.registerSingleton("haTestRuns", observer));
     }
 
@@ -169,44 +174,47 @@ public final class HaTestCluster {
         return runs;
     }
 
-    /** The node of that name, running or not: {@code n1}, {@code n2} and so on. */
+    /** Returns the node with this id, for example {@code n1}, whether running or not. */
     public HaTestNode node(String id) {
         HaTestNode node = nodes.get(id);
         if (node == null) {
-            throw new IllegalArgumentException("There is no node " + id + ", but " + nodes.keySet());
+            throw new IllegalArgumentException("There is no node " + id + ". The nodes are " + nodes.keySet());
         }
         return node;
     }
 
-    /** The node that leads. Waits while there is an election. */
+    /** Returns the master. Waits if an election is in progress. */
     public HaTestNode master() {
-        awaitUntil("a node leads", () -> findMaster() != null);
+        awaitUntil("a master is elected", () -> findMaster() != null);
         HaTestNode found = findMaster();
         return found != null ? found : master();
     }
 
-    /** All but the {@link #master()} that run and are neither paused nor cut off: {@code n1} first, those that were added last. */
+    /**
+     * Returns the running nodes that are neither the {@link #master()}, nor paused, nor cut off. The list starts with {@code n1} and
+     * ends with the nodes that the test has added.
+     */
     public List<HaTestNode> workers() {
         HaTestNode master = master();
         return activeNodes().stream().filter(node -> node != master).toList();
     }
 
     /**
-     * Starts one more node. Returns when it is a member, and knows the master if there is one.
+     * Starts an additional node. Returns when the node is a member and has learned the current master, if there is one.
      *
-     * <p>A node with its own {@code ha.cluster} is another application on the same database. {@link #master()} and {@link #workers()} ignore
-     * such a node.
+     * <p>A node with its own {@code ha.cluster} is another application on the same database. {@link #master()} and {@link #workers()}
+     * ignore such a node.
      *
-     * @param properties that it has beside those of all, as {@code name=value}
-     * @throws IllegalArgumentException if a node of that name runs
+     * @param properties additional properties of this node, each in the form {@code name=value}
+     * @throws IllegalArgumentException if a node with this id is running
      */
     public synchronized HaTestNode add(String id, String... properties) {
-        Map<String, HaTestNode> more = new LinkedHashMap<>(nodes);
-        HaTestNode node = more.computeIfAbsent(id, free -> new HaTestNode(id, this));
+        Map<String, HaTestNode> additional = new LinkedHashMap<>(nodes);
+        HaTestNode node = additional.computeIfAbsent(id, free -> new HaTestNode(id, this));
         if (node.isRunning()) {
-            throw new IllegalArgumentException("Node " + id + " runs already: give the new one another name");
+            throw new IllegalArgumentException("Node " + id + " is already running. Give the new node another id.");
         }
-        nodes = more;
+        nodes = additional;
         restart(id, properties);
         return node;
     }
@@ -218,7 +226,7 @@ public final class HaTestCluster {
                 .orElse(null);
     }
 
-    /** Kills the node that leads, and returns it. */
+    /** {@linkplain #kill Kills} the master and returns that node. */
     public HaTestNode killMaster() {
         HaTestNode master = master();
         kill(master.id());
@@ -226,9 +234,10 @@ public final class HaTestCluster {
     }
 
     /**
-     * The node dies, without a word to anybody: its connections break, its tasks are interrupted, and what comes of them is lost. Returns when
-     * the others know it and its connection pools are closed; its context is closed afterwards. Through a data source that is no pool, a
-     * method that ignores the interrupt can still commit.
+     * Kills a node, as a crash does. Its connections break, its tasks are interrupted, and their results are lost. Returns when the
+     * other nodes have detected the loss and the node's connection pools are closed. Its context is closed afterwards.
+     *
+     * <p>If a data source is not a pool, a method that ignores the interrupt can still commit through it.
      */
     public void kill(String id) {
         NodeProcess process = node(id).requireProcess();
@@ -238,40 +247,45 @@ public final class HaTestCluster {
     }
 
     /**
-     * The node that executes this task next dies when the method has returned and its future, if any, is complete, before anybody hears
-     * of it: what the method did is done, and it may be done again. Its other tasks are interrupted and its pools closed a moment later.
-     * The test fails at its end if no node has begun the task, or if the one that has still runs.
+     * Kills the next node that executes this task, after the method has returned but before the result is reported. If the method
+     * returns a future, the node is killed when that future completes. Use this to test that a task is idempotent: its side effects
+     * have occurred, and the task may run again. The node's other tasks are interrupted and its pools are closed shortly afterwards.
      *
-     * @param task its name, such as {@code reports.nightly}
-     * @throws IllegalArgumentException if no node has had such a task
+     * <p>The test fails at its end if no node has started the task, or if that node is still running.
+     *
+     * @param task the name of the task, for example {@code reports.nightly}
+     * @throws IllegalArgumentException if no node has declared this task
      */
     public void killAfter(String task) {
         runs.killAfter(task);
     }
 
     /**
-     * The node hears nothing from now on, nobody hears of it, and it does not know that: as during a long garbage collection, or on a
-     * machine that stands still, for longer than its session lasts. A method that it executes goes on all the same.
+     * Pauses a node, like a garbage collection that lasts longer than the session timeout. The node stops communicating and does not
+     * detect that the other nodes have removed it. Task methods that are already running on the node continue.
      */
     public void pause(String id) {
         node(id).requireProcess().pause();
         awaitAgreementOnMembers();
     }
 
-    /** The node is cut off from all others and from the store of durable tasks, and knows it. */
+    /** Cuts a node off from the other nodes and from the task store. Unlike a paused node, the node detects the disconnection. */
     public void cut(String id) {
         node(id).requireProcess().cut();
         awaitAgreementOnMembers();
     }
 
-    /** Resumes a node that was paused or cut off. Returns when it is a member again, or is refused for its declarations. */
+    /**
+     * Resumes a node that was paused or cut off. Returns when the node is a member again, or has been rejected because its task
+     * declarations conflict with those of the cluster.
+     */
     public void resume(String id) {
         node(id).requireProcess().resume();
         awaitAgreementOnMembers();
     }
 
     /**
-     * Stops the node as SIGTERM does, and returns when it has stopped. Tasks that do not finish in time are interrupted. A short
+     * Stops the node as SIGTERM does, and returns when the node has stopped. Tasks that do not finish in time are interrupted. A short
      * {@code spring.lifecycle.timeout-per-shutdown-phase} makes that happen sooner.
      */
     public void stop(String id) {
@@ -291,9 +305,9 @@ public final class HaTestCluster {
     }
 
     /**
-     * Starts the node again, after it has stopped in order if it runs. Returns when it is a member.
+     * Restarts a node, and first {@linkplain #stop stops} it if it is running. Returns when the node is a member.
      *
-     * @param properties that it has beside those of all, as {@code name=value}: for another version of the application
+     * @param properties additional properties of this node, each in the form {@code name=value}, for example to simulate a new version
      */
     public void restart(String id, String... properties) {
         HaTestNode node = node(id);
@@ -302,10 +316,14 @@ public final class HaTestCluster {
         }
         node.start(List.of(properties));
         awaitAgreementOnMembers();
-        awaitUntil("all nodes know who leads, if one does", () -> findMaster() == null || agreeOnMaster());
+        awaitUntil("all nodes agree on the master, if there is one", () -> findMaster() == null || agreeOnMaster());
     }
 
-    /** Makes the node master, as an operator does. Returns when it leads. */
+    /**
+     * Promotes a node, as an operator does. Returns when the node is the master.
+     *
+     * @throws IllegalStateException if the node is paused or cut off
+     */
     public void promote(String id) {
         if (node(id).requireProcess().isIsolated()) {
             throw new IllegalStateException("Node " + id + " is paused or cut off: resume it first");
@@ -313,30 +331,30 @@ public final class HaTestCluster {
         node(id).bean(CommandHandler.class)
                 .submit(new CommandHandler.Command(OperatorAction.CommandKind.PROMOTE, id, null, "test", null))
                 .join();
-        awaitUntil(id + " leads", node(id)::isMaster);
+        awaitUntil(id + " is the master", node(id)::isMaster);
         awaitAgreementOnMaster();
     }
 
     /**
-     * Durable tasks and schedules by {@code cron} see a later time from now on. What was due in between is due at once; the application's own
-     * clocks go on as they did.
+     * Advances the clock of the task store, which durable tasks and cron schedules use. Tasks that were due in the skipped period
+     * become due immediately. The application's own clocks are not affected.
      */
-    public void moveClock(Duration further) {
-        clock.move(further);
+    public void moveClock(Duration amount) {
+        clock.move(amount);
     }
 
     /**
-     * Where and how often the task was begun, in this order.
+     * Returns the attempts of a task on all nodes, in the order in which they started.
      *
-     * @throws IllegalArgumentException if no node has had such a task
+     * @throws IllegalArgumentException if no node has declared this task
      */
     public List<Run> runsOf(String task) {
         return runs.runsOf(task);
     }
 
-    /** All that can reach each other know each other, and nobody else. */
+    /** Waits until the member list of every active node contains exactly the active nodes of its cluster. */
     private void awaitAgreementOnMembers() {
-        awaitUntil("all nodes know who is there", () -> {
+        awaitUntil("all nodes agree on the members", () -> {
             Map<String, List<HaTestNode>> byCluster = nodes.values().stream()
                     .filter(HaTestNode::isActive)
                     .collect(Collectors.groupingBy(HaTestNode::clusterName));
@@ -352,12 +370,12 @@ public final class HaTestCluster {
                 .equals(ids));
     }
 
-    static void awaitUntil(String what, BooleanSupplier condition) {
-        await(what)
+    static void awaitUntil(String description, BooleanSupplier condition) {
+        await(description)
                 .atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
-                .ignoreException(IllegalStateException.class) // A node ends just now.
+                .ignoreException(IllegalStateException.class) // Thrown by a node that is just stopping.
                 .until(condition::getAsBoolean);
     }
 

@@ -8,10 +8,13 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 
-/** A node of a {@link HaTestCluster}, which can end and start again. Thread-safe. */
+/**
+ * Represents one node of a {@link HaTestCluster}. The instance stays the same when the node is restarted. Methods that access the
+ * node's beans throw {@link IllegalStateException} if the node is not running. Thread-safe.
+ */
 public final class HaTestNode {
 
-    /** How long a test waits at the most until somebody has begun what it has called. */
+    /** The maximum time for which {@link #call} waits until the called task starts. */
     private static final int START_TIMEOUT_SECONDS = 10;
 
     private final String id;
@@ -23,43 +26,43 @@ public final class HaTestNode {
         this.cluster = cluster;
     }
 
-    /** Something to do with a bean of a node. */
+    /** Uses a bean of a node and returns a result. */
     @FunctionalInterface
     public interface Work<B, R> {
 
-        /** Does it, and returns what comes of it. */
+        /** Uses the bean and returns the result, which may be null. */
         @Nullable
         R with(B bean) throws Exception;
     }
 
-    /** Something to do with a bean of a node, of which nothing comes back. */
+    /** Uses a bean of a node and returns no result. */
     @FunctionalInterface
     public interface Action<B> {
 
-        /** Does it. */
+        /** Uses the bean. */
         void with(B bean) throws Exception;
     }
 
-    /** Its name, such as {@code n1}. */
+    /** Returns the id of the node, for example {@code n1}. */
     public String id() {
         return id;
     }
 
     /**
-     * Does something with a bean of this node, on a thread of its own: as a request would that comes to this node. Returns when a node has
-     * begun with the task that is called, so that the test can end that node in the middle of it; or when the work is done. Work that
-     * waits for something else, such as a master or the end of a durable task, is left to itself after ten seconds.
+     * Calls a bean of this node on a new thread, like an incoming request. Returns as soon as a node has started the called task, so
+     * that the test can kill that node during the task. Also returns when the work has finished, or after ten seconds, for example if
+     * the work waits for a master or for a durable task.
      *
-     * @return what comes of it; fails with what the work throws, or when this node is killed before
+     * @return a future for the result, which fails if the work throws, or if this node is killed first
      */
     public <B, R> CompletableFuture<@Nullable R> call(Class<B> bean, Work<B, R> work) {
         NodeProcess current = requireProcess();
         B target = current.context().getBean(bean);
         CompletableFuture<@Nullable R> result = current.newCall();
-        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> started = new CompletableFuture<>();
         Thread caller = new Thread(
                 () -> {
-                    cluster.runs().notifyOnStart(begun);
+                    cluster.runs().notifyOnStart(started);
                     try {
                         result.complete(work.with(target));
                     } catch (Throwable e) {
@@ -69,14 +72,14 @@ public final class HaTestNode {
                 "caller on " + id);
         caller.setDaemon(true);
         caller.start();
-        CompletableFuture.anyOf(begun, result)
+        CompletableFuture.anyOf(started, result)
                 .exceptionally(error -> null)
                 .completeOnTimeout(null, START_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
         return result;
     }
 
-    /** As {@link #call}, for work of which nothing comes back. */
+    /** Behaves like {@link #call}, for work without a result. */
     public <B> CompletableFuture<@Nullable Void> run(Class<B> bean, Action<B> action) {
         return call(bean, target -> {
             action.with(target);
@@ -84,22 +87,22 @@ public final class HaTestNode {
         });
     }
 
-    /** A bean of this node. */
+    /** Returns this node's bean of the given type. */
     public <B> B bean(Class<B> type) {
         return requireProcess().context().getBean(type);
     }
 
-    /** The application as it runs on this node. */
+    /** Returns the application context of this node. */
     public ApplicationContext context() {
         return requireProcess().context();
     }
 
-    /** Whether it leads, by its own knowledge. */
+    /** Returns whether this node is running and its {@link HaCluster#isMaster()} is true. */
     public boolean isMaster() {
         return isRunning() && bean(HaCluster.class).isMaster();
     }
 
-    /** Whether it was started, and neither stopped nor killed since. */
+    /** Returns whether this node was started and has not been stopped or killed since. A paused or cut-off node counts as running. */
     public boolean isRunning() {
         NodeProcess current = process;
         return current != null && !current.isDead();
@@ -123,7 +126,8 @@ public final class HaTestNode {
     NodeProcess requireProcess() {
         NodeProcess current = process;
         if (current == null || current.isDead()) {
-            throw new IllegalStateException("Node " + id + " does not run: cluster.restart(\"" + id + "\") starts it");
+            throw new IllegalStateException(
+                    "Node " + id + " is not running. Start it with cluster.restart(\"" + id + "\").");
         }
         return current;
     }
@@ -135,7 +139,7 @@ public final class HaTestNode {
         started.awaitSchedules();
     }
 
-    /** Ends it if it runs. */
+    /** Kills the node if it is running. */
     void kill() {
         NodeProcess current = process;
         if (current != null) {

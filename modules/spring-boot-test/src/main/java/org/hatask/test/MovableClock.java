@@ -15,8 +15,8 @@ final class MovableClock extends Clock {
     private final List<JdbcTaskStore> stores = new ArrayList<>();
     private volatile Duration offset = Duration.ZERO;
 
-    synchronized void move(Duration further) {
-        offset = offset.plus(further);
+    synchronized void move(Duration amount) {
+        offset = offset.plus(amount);
         stores.forEach(store -> store.setClockOffset(offset));
     }
 

@@ -12,7 +12,7 @@ import org.springframework.test.context.SmartContextLoader;
 import org.springframework.test.context.cache.DefaultCacheAwareContextLoaderDelegate;
 import org.springframework.test.context.support.DefaultBootstrapContext;
 
-/** Makes the context of a node as Spring Boot makes that of a test. */
+/** Creates the application context of a node in the same way as {@code @SpringBootTest}. */
 final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
 
     private final HaClusterTest settings;
@@ -26,8 +26,10 @@ final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
     }
 
     /**
-     * @param properties of this node, which win over those of all
-     * @param customizer is given the context before anything is in it
+     * Starts the context of one node.
+     *
+     * @param properties the properties of this node, which override those of the annotation
+     * @param customizer called before the context is refreshed
      */
     static ConfigurableApplicationContext start(
             Class<?> test, HaClusterTest settings, List<String> properties, ContextCustomizer customizer) {
@@ -41,7 +43,7 @@ final class NodeBootstrapper extends SpringBootTestContextBootstrapper {
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
-            throw new IllegalStateException("A node of the application does not start", e);
+            throw new IllegalStateException("A node of the test cluster failed to start", e);
         }
     }
 

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * One start of a node: what would be a process, as far as one JVM allows. What others see of its end they see at once; its context is
- * closed afterwards.
+ * Simulates the process of one incarnation of a node. The other nodes detect a kill immediately, and the application context is closed
+ * afterwards on another thread. Thread-safe.
  */
 final class NodeProcess {
 
@@ -37,7 +37,7 @@ final class NodeProcess {
     private volatile boolean dead;
     private volatile boolean isolated;
 
-    /** Completes when it goes on after a pause. */
+    /** Completes when the node is resumed after a pause. */
     private volatile CompletableFuture<Void> paused = CompletableFuture.completedFuture(null);
 
     NodeProcess(String id, ConfigurableApplicationContext context, TaskStoreConnection tasks) {
@@ -61,14 +61,17 @@ final class NodeProcess {
         return dead;
     }
 
-    /** A schedule that is stored after the clock was moved begins at the new time, and has missed nothing. */
+    /**
+     * Waits until the node has stored its schedules. A schedule that is stored after the clock was moved would start at the new time
+     * and miss no run.
+     */
     void awaitSchedules() {
         HaTestCluster.awaitUntil(
                 "node " + id + " has stored its schedules",
                 () -> dead || context.getBean(TaskManager.class).hasStoredSchedules());
     }
 
-    /** Fails when this process dies before it is completed. */
+    /** Creates a future for a call from the test. The future fails if this process is killed first. */
     <T extends @Nullable Object> CompletableFuture<T> newCall() {
         CompletableFuture<T> call = new CompletableFuture<>();
         calls.add(call);
@@ -80,10 +83,11 @@ final class NodeProcess {
     }
 
     private void fail(CompletableFuture<?> call) {
-        call.completeExceptionally(new IllegalStateException("Node " + id + " has ended, and this call of it too"));
+        call.completeExceptionally(
+                new IllegalStateException("Node " + id + " was stopped or killed before this call finished"));
     }
 
-    /** Whether it is cut off from the others, and knows it or not. */
+    /** Returns whether the node is paused or cut off. */
     boolean isIsolated() {
         return isolated;
     }
@@ -95,14 +99,14 @@ final class NodeProcess {
         store.disconnect();
     }
 
-    /** The threads that hear of others stand still first, so that it does not know what it misses. */
+    /** Blocks the coordination and link threads before cutting the node off, so that the node does not detect the disconnection. */
     void pause() {
         requireNotPaused();
-        CompletableFuture<Void> over = new CompletableFuture<>();
-        paused = over;
-        context.getBean(Supervisor.class).stop(); // Otherwise it would take a long pause for a stalled loop.
-        block(store.loop(), over);
-        block(port.reader(), over);
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        paused = resumed;
+        context.getBean(Supervisor.class).stop(); // The supervisor would mistake a long pause for a stalled loop.
+        block(store.loop(), resumed);
+        block(port.reader(), resumed);
         cut();
     }
 
@@ -112,13 +116,13 @@ final class NodeProcess {
         }
     }
 
-    private static void block(Executor thread, CompletableFuture<Void> over) {
-        CompletableFuture<Void> stands = new CompletableFuture<>();
+    private static void block(Executor thread, CompletableFuture<Void> resumed) {
+        CompletableFuture<Void> blocked = new CompletableFuture<>();
         thread.execute(() -> {
-            stands.complete(null);
-            over.join();
+            blocked.complete(null);
+            resumed.join();
         });
-        stands.join();
+        blocked.join();
     }
 
     void resume() {
@@ -131,7 +135,7 @@ final class NodeProcess {
         }
     }
 
-    /** Leaves in order. */
+    /** Stops the node gracefully. */
     void stop() {
         requireNotPaused();
         context.stop();
@@ -153,7 +157,7 @@ final class NodeProcess {
         return stopped;
     }
 
-    /** Returns when nobody hears of it any more, also to the second of two who kill it at once. */
+    /** Disconnects the node and starts to close its context. Concurrent callers all return only after the node is disconnected. */
     void kill() {
         synchronized (this) {
             if (dead) {
@@ -161,7 +165,7 @@ final class NodeProcess {
             }
             dead = true;
             tasks.kill();
-            // In this order: else it could still tell a caller that it leads no more.
+            // Close the link first. Otherwise the node could still report the loss of its mastership to a caller.
             port.close();
             store.disconnect();
         }
@@ -173,20 +177,22 @@ final class NodeProcess {
     }
 
     /**
-     * First its tasks are interrupted, whose results nobody gets; then the connections to its database break, which others may use, too: at
-     * the end of a context some libraries tidy up what is not theirs alone.
+     * Interrupts the tasks, closes the connection pools, and then closes the context. The pools are closed first because some
+     * libraries clean up on shutdown, for example by dropping a schema that the other nodes still use.
      */
     private void close() {
-        log.info("Node {} has ended. Its context is closed now, of which no other node hears", id);
+        log.info(
+                "Node {} was stopped or killed. Closing its application context, which does not affect the other nodes",
+                id);
         try {
             if (!context.isActive()) {
-                return; // The application has closed it.
+                return; // The application has already closed the context.
             }
             context.getBean(TaskExecutor.class).close();
             releaseWorker();
             context.getBeansOfType(DataSource.class, false, false).values().forEach(this::closePool);
         } catch (RuntimeException e) {
-            log.warn("Node {} does not end as it should", id, e);
+            log.warn("Could not halt the tasks and connection pools of node {}. Closing its context anyway", id, e);
         } finally {
             halted.complete(null);
             context.close();
@@ -210,17 +216,22 @@ final class NodeProcess {
                 source.unwrap(AutoCloseable.class).close();
             }
         } catch (Exception e) {
-            log.warn("Node {} keeps the connections of {} until its context is closed: {}", id, source, e.toString());
+            log.warn(
+                    "Node {} could not close data source {}. Its connections stay open until the context is closed: {}",
+                    id,
+                    source,
+                    e.toString());
         }
     }
 
-    /** After {@link #kill}: until its tasks are interrupted and its database is out of reach. */
+    /** Waits after {@link #kill} until the node's tasks are interrupted and its connection pools are closed. */
     void awaitHalted() {
         HaTestCluster.awaitUntil("node " + id + " has closed the connections to its database", halted::isDone);
     }
 
-    /** After {@link #kill}. */
+    /** Waits after {@link #kill} until the application context is closed. */
     void awaitClosed() {
-        HaTestCluster.awaitUntil("the context of node " + id + " is closed, with all its @PreDestroy", closed::isDone);
+        HaTestCluster.awaitUntil(
+                "the context of node " + id + " is closed and its @PreDestroy methods have returned", closed::isDone);
     }
 }

@@ -15,27 +15,29 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskObserver;
 import org.jspecify.annotations.Nullable;
 
-/** What was executed where, in the order in which it began. Thread-safe. */
+/**
+ * Records the attempts on all nodes in the order in which they start, and implements {@link HaTestCluster#killAfter}. Thread-safe.
+ */
 final class RunRecorder {
 
     private final List<HaTestCluster.Run> all = new CopyOnWriteArrayList<>();
 
-    /** Tasks whose next node dies when the method has returned. */
+    /** The names of the tasks whose next attempt kills its node when it finishes. */
     private final Set<String> killAfterTasks = ConcurrentHashMap.newKeySet();
 
-    /** What has begun of those. */
+    /** The started attempts that kill their node. */
     private final List<FatalRun> fatalRuns = new CopyOnWriteArrayList<>();
 
-    /** Completed when an execution begins that a test has called for, by its id. */
+    /** The futures that complete when a called task starts, by task id. */
     private final Map<String, CompletableFuture<?>> awaited = new ConcurrentHashMap<>();
 
-    /** What the caller on this thread waits for. */
+    /** The future that completes when a task called by the current thread starts. */
     private final ThreadLocal<@Nullable CompletableFuture<?>> caller = new ThreadLocal<>();
 
-    /** Of all nodes that there ever were. */
+    /** The task names of all nodes that were ever started. */
     private final Set<String> names = new ConcurrentSkipListSet<>();
 
-    /** A node with hundreds of tasks does not tell their names. */
+    /** False if a node has so many tasks that its member record omits their names. */
     private volatile boolean hasAllNames = true;
 
     void registerTaskNames(Node started) {
@@ -47,10 +49,12 @@ final class RunRecorder {
         }
     }
 
-    /** With a wrong name nobody would die and nothing would have run, and the test would pass for that. */
+    /**
+     * Rejects an unknown name. Otherwise a misspelled name would kill no node and match no run, and the test could pass by mistake.
+     */
     private void requireKnown(String task) {
         if (hasAllNames && !names.contains(task)) {
-            throw new IllegalArgumentException("There is no task " + task + ", but " + names);
+            throw new IllegalArgumentException("There is no task " + task + ". The tasks are " + names);
         }
     }
 
@@ -66,31 +70,36 @@ final class RunRecorder {
 
     void verifyKills() {
         if (!killAfterTasks.isEmpty()) {
-            throw new AssertionError("No node has died, as none has begun " + killAfterTasks
-                    + " since killAfter: call the task through its bean, and wait for it");
+            throw new AssertionError("No node was killed, because no node has started " + killAfterTasks
+                    + " since killAfter(). Call the task through its bean and wait for it.");
         }
         for (FatalRun last : fatalRuns) {
             if (last.nodeRuns()) {
-                throw new AssertionError("Node " + last.run().node() + " has not died, as "
-                        + last.run().task()
-                        + " has not ended there: wait for it, or kill the node in the middle of it");
+                throw new AssertionError(
+                        "Node " + last.run().node() + " was not killed, because "
+                                + last.run().task()
+                                + " has not finished there. Wait for the task, or use kill() to kill the node during the task.");
             }
         }
     }
 
-    /** From now on this completes when a task begins that this thread calls. */
-    void notifyOnStart(CompletableFuture<?> begun) {
-        caller.set(begun);
+    /** Completes the future when a task that the current thread calls later is started. */
+    void notifyOnStart(CompletableFuture<?> startSignal) {
+        caller.set(startSignal);
     }
 
-    /** @param process completes when the node has started */
+    /**
+     * Creates the observer of one node.
+     *
+     * @param process completes when the node has started
+     */
     TaskObserver observer(String nodeId, CompletableFuture<NodeProcess> process) {
         return new TaskObserver() {
             @Override
             public CallObserver callStarted(TaskDefinition task, String taskId) {
-                CompletableFuture<?> begun = caller.get();
-                if (begun != null) {
-                    awaited.put(taskId, begun);
+                CompletableFuture<?> startSignal = caller.get();
+                if (startSignal != null) {
+                    awaited.put(taskId, startSignal);
                 }
                 return CallObserver.NONE;
             }
@@ -102,9 +111,9 @@ final class RunRecorder {
                 TaskObserver.RunObserver observed =
                         killAfterTasks.remove(task) ? newFatalRun(run, process) : TaskObserver.RunObserver.NONE;
                 all.add(run);
-                CompletableFuture<?> begun = awaited.remove(attempt.taskId());
-                if (begun != null) {
-                    begun.complete(null);
+                CompletableFuture<?> startSignal = awaited.remove(attempt.taskId());
+                if (startSignal != null) {
+                    startSignal.complete(null);
                 }
                 return observed;
             }
@@ -125,8 +134,8 @@ final class RunRecorder {
         }
 
         /**
-         * Before anybody is answered; and not when the method returns, which may be with a future. A task may end while its node still
-         * starts. It waits for that, but not for ever: the start may be waiting for the task.
+         * Kills the node after the attempt has finished, including its future, and before the outcome is reported. If the node is
+         * still starting, waits for the startup. The wait is limited, because the startup may itself wait for the task.
          */
         @Override
         public void finished(Outcome outcome, long tookNanos) {

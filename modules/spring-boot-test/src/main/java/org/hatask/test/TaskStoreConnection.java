@@ -13,10 +13,10 @@ import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
-/** Stands between one node and its task store, so that a test can cut the node off or kill it. Thread-safe. */
+/** Wraps the task store of one node, so that a test can cut the node off or kill it. Thread-safe. */
 final class TaskStoreConnection implements BeanPostProcessor {
 
-    /** Methods that need no answer from the store. */
+    /** The methods that do not access the stored data. */
     private static final Set<String> LOCAL =
             Set.of("fits", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
 
@@ -43,7 +43,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
         return bean instanceof TaskStore store ? wrap(store) : bean;
     }
 
-    /** Returns the store as the node sees it. */
+    /** Returns a proxy of the store that simulates the faults of this node. */
     TaskStore wrap(TaskStore store) {
         Class<?>[] types = store instanceof ReservedConnections
                 ? new Class<?>[] {TaskStore.class, ReservedConnections.class}

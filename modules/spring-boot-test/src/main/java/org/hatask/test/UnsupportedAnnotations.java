@@ -12,23 +12,23 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** What Spring does for a test with its one context. With several nodes nobody does it, which is said rather than left to be found out. */
+/** Rejects test annotations that need a single application context. Spring would silently ignore them in a {@link HaClusterTest}. */
 final class UnsupportedAnnotations {
 
     private static final String BEAN = "take the bean from a node: cluster.node(\"n1\").bean(…)";
     private static final String MOCK =
-            "replace it at the class, by @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN;
+            "declare the mock on the class, with @MockitoBean(types = …) or a @TestConfiguration, and " + BEAN;
 
-    /** By name, as an application need not have them all; what is composed of one counts, too. */
+    /** The remedy by annotation name. Names are used because the classes are optional. Meta-annotations match, too. */
     private static final Map<String, String> REMEDIES = Map.of(
             "org.springframework.beans.factory.annotation.Autowired", BEAN,
             "jakarta.inject.Inject", BEAN,
             "jakarta.annotation.Resource", BEAN,
             "org.springframework.beans.factory.annotation.Value",
-                    "ask a node: cluster.node(\"n1\").context().getEnvironment()",
+                    "read the property from a node: cluster.node(\"n1\").context().getEnvironment()",
             "org.springframework.test.context.jdbc.Sql", "run the script with the DataSource of a node",
             "org.springframework.transaction.annotation.Transactional",
-                    "remove it, as other nodes see only what is committed",
+                    "remove it, because other nodes see only committed data",
             "org.springframework.security.test.context.support.WithSecurityContext",
                     "set the user in the work that is given to call(…); the task itself has none");
 
@@ -62,13 +62,14 @@ final class UnsupportedAnnotations {
                 .anyMatch(with -> List.of(with.getClassArray("value")).contains(SpringExtension.class));
     }
 
-    private static void reject(AnnotatedElement element, Map<String, String> instead) {
+    private static void reject(AnnotatedElement element, Map<String, String> remedies) {
         for (var annotation : MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)) {
-            String advice = instead.get(annotation.getType().getName());
-            if (advice != null) {
+            String remedy = remedies.get(annotation.getType().getName());
+            if (remedy != null) {
                 throw new ExtensionConfigurationException(
                         "@" + annotation.getRoot().getType().getSimpleName() + " at " + element
-                                + " does not work, as a @HaClusterTest is on none of its nodes. Instead, " + advice);
+                                + " is not supported, because the instance of a @HaClusterTest belongs to no node. Instead, "
+                                + remedy);
             }
         }
     }

@@ -1,4 +1,7 @@
-/** Tests of what an application's tasks do when nodes of its cluster fail. */
+/**
+ * Contains the test kit, which tests how the tasks of an application behave when nodes fail. Start with {@link
+ * org.hatask.test.HaClusterTest}.
+ */
 @NullMarked
 package org.hatask.test;
 

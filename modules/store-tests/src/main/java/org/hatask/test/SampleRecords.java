@@ -15,7 +15,7 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Creates records of the shapes that the engine writes, with the API alone. It leaves out the engine's rules, which no store needs. */
+/** Creates records of the shapes that the engine writes, with the API alone. Omits the engine's rules, which no store needs. */
 @NullMarked
 final class SampleRecords {
 

@@ -66,7 +66,7 @@ import org.junit.jupiter.api.Timeout;
  * }</pre>
  *
  * <p>The store must accept a payload of 5,000 characters and reject one of 2,000,000. Its clock must advance in real time. Several
- * threads call it at once.
+ * threads use the store at once.
  */
 @NullMarked
 @Timeout(120)
@@ -82,16 +82,16 @@ public abstract class TaskStoreConformanceTest {
     /** Creates the tests. */
     protected TaskStoreConformanceTest() {}
 
-    /** Creates an empty store, never null. It is called before each test, and the store is closed after the test. */
+    /** Creates an empty store, never null. Called before each test, and the store is closed after the test. */
     protected abstract TaskStore newStore();
 
     /**
      * Opens the data of the latest {@link #newStore} again, as another node would. A store that cannot be shared returns that same
-     * instance. It may be called on several threads at once, and the tests close the result.
+     * instance. This method may be called on several threads at once, and the tests close the result.
      */
     protected abstract TaskStore sameStore();
 
-    /** Returns the time by which the store decides what is due. Override this if {@link TaskStore#now} is only an estimate. */
+    /** Returns the time by which the store decides which tasks are due. Override this if {@link TaskStore#now} is only an estimate. */
     protected Instant exactTime() {
         return store.now();
     }
@@ -114,7 +114,7 @@ public abstract class TaskStoreConformanceTest {
     // Submitting and finding
 
     @Test
-    void whatIsSubmittedIsKeptAsItIs() {
+    void aSubmittedTaskIsStoredUnchanged() {
         TaskRecord task = task("mail").build(store);
         TaskRecord kept = submit(task);
         assertThat(kept.withVersion(0)).isEqualTo(task);
@@ -123,7 +123,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void everythingOfARecordIsKept() {
+    void everyComponentOfARecordIsStored() {
         TaskRecord kept = submit(task("mail")
                 .key("order 7 / ü€😀'\"\\")
                 .delay(Duration.ZERO)
@@ -267,7 +267,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void eachOfManyWhoSubmitAtOnceGetsHisOwnTaskAsItIsKept() {
+    void concurrentSubmittersEachGetTheirOwnStoredTask() {
         List<TaskRecord> tasks = IntStream.range(0, 24)
                 .mapToObj(i -> (i % 2 == 0 ? task("mail") : task("bill").timeToLive(Duration.ofHours(i))).build(store))
                 .toList();
@@ -284,14 +284,14 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void ofManySubmissionsWithOneKeyAtOnceOneIsKept() throws Exception {
+    void concurrentSubmissionsWithOneKeyStoreOneTask() throws Exception {
         List<TaskRecord> kept = inParallel(8, i -> submit(task("mail").key("k").build(store)));
         assertThat(kept).extracting(TaskRecord::id).containsOnly(kept.get(0).id());
         assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(1);
     }
 
     @Test
-    void whatIsTooLargeIsRefusedAndNothingOfItsSubmissionKept() {
+    void aTooLargeTaskRejectsItsWholeSubmission() {
         TaskRecord small = task("mail").build(store);
         TaskRecord large =
                 task("mail").arguments("[\"" + "x".repeat(2_000_000) + "\"]").build(store);
@@ -317,7 +317,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void eachOfSeveralChangesCountsForItself() {
+    void changesInOneCallSucceedOrFailIndependently() {
         TaskRecord a = submit(task("mail").build(store));
         TaskRecord b = submit(task("mail").build(store));
         TaskRecord c = submit(task("mail").build(store));
@@ -327,14 +327,14 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatIsNotKeptCannotBeChanged() {
+    void aTaskThatIsNotStoredCannotBeChanged() {
         TaskRecord task = task("mail").build(store).withVersion(1);
         assertThat(store.replace(List.of(cancel(task, store.now())))).containsExactly(false);
         assertThat(store.find(List.of(task.id()))).isEmpty();
     }
 
     @Test
-    void ofManyChangesAtOnceOneWins() throws Exception {
+    void exactlyOneConcurrentChangeWins() throws Exception {
         TaskRecord task = submit(task("mail").build(store));
         List<Boolean> won = inParallel(8, i -> store.replace(List.of(task.leasedTo(new Lease("w." + i, "n" + i))))
                 .get(0));
@@ -377,7 +377,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatAWorkerHoldsIsAbandonedWhenItIsReleased() {
+    void theTasksOfAReleasedWorkerAreAbandoned() {
         register("w.1");
         register("w.2");
         TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
@@ -398,7 +398,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatHasEndedIsHeldByNobody() {
+    void aFinishedTaskIsNotClaimedByAnyWorker() {
         register("w.1");
         TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
                 .started(store.now(), 0, NodeLoss.RERUN));
@@ -487,7 +487,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void dueTasksAreGivenOutOnceAndInTheirOrder() {
+    void dueTasksAreClaimedOnceAndInOrder() {
         register("w.1");
         List<String> ids = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -510,7 +510,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void onlyWhatTheWorkerCanExecuteIsGivenToIt() {
+    void aWorkerClaimsOnlyTasksThatItCanExecute() {
         register("w.1");
         TaskRecord mail = submit(task("mail").build(store));
         submit(task("bill").build(store));
@@ -522,7 +522,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void nothingIsGivenToAWorkerThatIsNotRegistered() {
+    void anUnregisteredWorkerClaimsNothing() {
         submit(task("mail").build(store));
         assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
         register("w.1");
@@ -563,7 +563,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatWaitsForItsRetryIsDueAfterThePause() {
+    void aRetryIsDueAfterItsPause() {
         register("w.1");
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
@@ -577,7 +577,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatFailedHereIsLeftToOthersForAWhile() {
+    void aFailedTaskIsReservedForOtherNodesAtFirst() {
         register("w.1");
         register("w.2");
         TaskRecord running =
@@ -594,7 +594,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatFailedHereIsNotLeftToOthersThatCouldNotExecuteIt() {
+    void aFailedTaskIsNotReservedForNodesThatCannotExecuteIt() {
         register("w.1");
         for (String name : List.of("mail", "bill")) {
             TaskRecord running =
@@ -609,7 +609,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatFailedHereIsTakenAgainWhenNobodyElseIsThere() {
+    void aFailedTaskIsClaimedAgainIfThereIsNoOtherNode() {
         register("w.1");
         TaskRecord running =
                 change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
@@ -629,7 +629,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void pausedTasksAreNotGivenOut() {
+    void pausedTasksAreNotClaimed() {
         register("w.1");
         submit(task("mail").build(store));
         TaskRecord bill = submit(task("bill").build(store));
@@ -648,7 +648,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatIsOutdatedIsNotGivenOut() {
+    void expiredTasksAreNotClaimed() {
         register("w.1");
         TaskRecord task = submit(task("mail").timeToLive(Duration.ofMillis(150)).build(store));
         TaskRecord other = submit(task("mail").timeToLive(Duration.ofHours(1)).build(store));
@@ -698,7 +698,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void whatWaitsIsCountedByNameAndSignature() {
+    void waitingTasksAreCountedByNameAndSignature() {
         assertThat(store.waiting()).isEmpty();
         register("w.1");
         store.pause("bill");
@@ -741,7 +741,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void theNextPageGoesOnWhereTheLastTaskOfTheOneBeforeHasBeenForgotten() {
+    void pagingContinuesAfterADeletedTask() {
         List<TaskRecord> all = IntStream.range(0, 4)
                 .mapToObj(i ->
                         submit(task("mail").at(store.now().minusSeconds(60 - i)).build(store)))
@@ -756,7 +756,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void oldFinalTasksAreForgottenAndTheirKeysToo() {
+    void oldFinalTasksAreDeletedWithTheirKeys() {
         TaskRecord open = submit(task("mail").key("open").build(store));
         TaskRecord done = change(cancel(submit(task("mail").key("done").build(store)), store.now()));
         assertThat(store.prune(store.now().minusSeconds(60), 10)).isZero();
@@ -807,7 +807,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void theClockOfTheStoreGoesOn() {
+    void theClockOfTheStoreAdvances() {
         Instant start = store.now();
         eventually(() -> assertThat(store.now()).isAfter(start));
     }

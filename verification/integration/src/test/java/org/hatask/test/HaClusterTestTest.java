@@ -132,7 +132,7 @@ class HaClusterTestTest {
         var lost = cluster.node("n2").run(Reports.class, Reports::once);
 
         cluster.kill("n2");
-        assertThat(lost).failsWithin(SOON).withThrowableThat().withMessageContaining("n2 has ended");
+        assertThat(lost).failsWithin(SOON).withThrowableThat().withMessageContaining("n2 was stopped or killed");
         cluster.killMaster();
 
         assertThat(known).failsWithin(SOON).withThrowableThat().withCauseInstanceOf(TaskOutcomeUnknownException.class);
@@ -254,10 +254,10 @@ class HaClusterTestTest {
             assertThatThrownBy(() -> cluster.promote("n1")).hasMessageContaining("n1 is paused");
 
             cluster.killAfter("reports.once");
-            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("none has begun [reports.once]");
+            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("no node has started [reports.once]");
             cluster.node("n2").run(Reports.class, Reports::once);
             await().until(() -> !cluster.runsOf("reports.once").isEmpty());
-            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("reports.once has not ended");
+            assertThatThrownBy(cluster.runs()::verifyKills).hasMessageContaining("reports.once has not finished");
             cluster.kill(cluster.runsOf("reports.once").get(0).node());
         }
     }

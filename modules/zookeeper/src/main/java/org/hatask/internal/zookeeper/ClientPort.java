@@ -22,16 +22,18 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client port of an embedded server. It checks every connection before ZooKeeper processes its packets. ACLs are not enough:
- * ZooKeeper computes a session's password from the session's id, and it disconnects a session's owner even for a wrong password.
+ * Serves the client port of an embedded server, and authenticates every connection before ZooKeeper processes its packets. ACLs are
+ * not enough: ZooKeeper computes a session's password from the session's id, and disconnects a session's owner even for a wrong
+ * password.
  *
- * <p>The password of a session has any length, and clients return it unchanged when they reconnect. This class appends a proof to it:
+ * <p>A session password can have any length, and clients return the password unchanged when they reconnect. This class appends a proof
+ * of the cluster's key to the password:
  *
  * <ul>
  *   <li>A node sends {@link ServerLogin#nodePassword()} in its first packet and is admitted at once.
- *   <li>Any other client, such as {@code zkCli.sh}, is a guest. A guest can resume only its own session, and each of its requests fails
- *       with {@code NoAuth} until it sends {@code ha.zookeeper.auth}.
- *   <li>Anything else, including four-letter commands, closes the connection.
+ *   <li>Any other client, such as {@code zkCli.sh}, is a guest. A guest can resume only its own session, and each of its requests
+ *       fails with {@code NoAuth} until the guest sends {@code ha.zookeeper.auth}.
+ *   <li>Any other input, including a four-letter command, closes the connection.
  * </ul>
  */
 final class ClientPort extends NIOServerCnxnFactory {
@@ -174,7 +176,7 @@ final class ClientPort extends NIOServerCnxnFactory {
                 super.readRequest();
                 return;
             }
-            // A response before the connect response would be mistaken for it.
+            // The client would mistake any earlier response for the connect response.
             if (!responded || ++guestRequests > MAX_GUEST_REQUESTS) {
                 throw new IOException("Too many requests from a client that has not logged in");
             }

@@ -27,10 +27,11 @@ import org.slf4j.LoggerFactory;
  * Creates the ZooKeeper handles of one Curator client and supervises their threads, which do not pause while the heap is exhausted.
  *
  * <ul>
- *   <li>If a thread of the handle has died, the session is expired, and Curator opens a new one.
- *   <li>If the threads survived an exhausted heap, they may have dropped an event. The handle reconnects within its session, which makes
- *       every cache read its data again.
- *   <li>If Curator does not replace a closed handle or report a connection, its thread has ended or hangs. That cannot be repaired.
+ *   <li>If a thread of the handle has died, this class expires the session, and Curator opens a new one.
+ *   <li>If the threads survived an exhausted heap, they may have dropped an event. The handle reconnects within its session, which
+ *       makes every cache reload its data.
+ *   <li>If Curator does not replace a closed handle or report a connection, Curator's thread has died or hangs. That cannot be
+ *       repaired.
  * </ul>
  *
  * <p>The supervisor's thread owns the fields that are not volatile.
@@ -51,8 +52,10 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
     private int overdueChecks;
 
     /**
+     * Creates a supervisor for one Curator client.
+     *
      * @param hosts chooses the servers for a connect string and a session timeout in milliseconds
-     * @param login for embedded servers, or null
+     * @param login the credentials for embedded servers, or null
      */
     ClientSupervisor(BiFunction<String, Integer, HostProvider> hosts, @Nullable ServerLogin login) {
         this.login = login;
@@ -122,7 +125,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
     private static void reconnect(ZooKeeper zooKeeper) {
         try {
             zooKeeper.getTestable().closeSocket();
-            // The client notices the closed socket only when it has something to send.
+            // The client detects the closed socket only when sending a request.
             zooKeeper.exists("/", false, (code, path, context, stat) -> {}, null);
         } catch (IOException e) {
             log.debug("The connection to ZooKeeper was already closed", e);
@@ -139,7 +142,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         private volatile @Nullable Thread sendThread;
         private volatile @Nullable Thread eventThread;
         private volatile boolean endDelivered;
-        /** Follows the events, because the handle's own state stays CONNECTED while it looks up the next server. */
+        /** Tracked from the events, because the handle's own state stays CONNECTED during the lookup of the next server. */
         private volatile boolean connected;
 
         Handle(Watcher curator, HostProvider servers) {
@@ -177,8 +180,8 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         }
 
         /**
-         * An injected expiration is queued before the handle is marked closed. If Curator closed the handle in between, it would wait
-         * forever for a send thread that has died.
+         * Waits until the handle is marked closed, which happens after an injected expiration is queued. If Curator closed the handle
+         * in between, Curator would wait forever for a send thread that has died.
          */
         private void awaitClosed() {
             ZooKeeper current = zooKeeper;

@@ -14,7 +14,7 @@ import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Curator's cache. */
+/** Implements {@link LocalCopy} with a {@link CuratorCache}. The callbacks run on the coordination loop. */
 final class CuratorLocalCopy implements LocalCopy {
 
     private static final Logger log = LoggerFactory.getLogger(CuratorLocalCopy.class);
@@ -24,19 +24,19 @@ final class CuratorLocalCopy implements LocalCopy {
     private final CuratorCache cache;
 
     CuratorLocalCopy(
-            CuratorFramework client, String path, boolean below, Loop loop, Runnable filled, Runnable changed) {
+            CuratorFramework client, String path, boolean recursive, Loop loop, Runnable onLoaded, Runnable onChanged) {
         this.path = path;
         this.cache = CuratorCache.builder(client, path)
                 .withOptions(
-                        below
+                        recursive
                                 ? new CuratorCache.Options[0]
                                 : new CuratorCache.Options[] {CuratorCache.Options.SINGLE_NODE_CACHE})
-                .withExceptionHandler(e -> log.debug("reading {} failed", path, e))
+                .withExceptionHandler(e -> log.debug("Could not read znode {} into the cache", path, e))
                 .build();
         cache.listenable()
                 .addListener(CuratorCacheListener.builder()
-                        .forInitialized(() -> loop.execute(filled))
-                        .forAll((type, before, after) -> loop.execute(changed))
+                        .forInitialized(() -> loop.execute(onLoaded))
+                        .forAll((type, before, after) -> loop.execute(onChanged))
                         .build());
     }
 

@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ZooKeeper server for development, on loopback, one for all nodes of a machine: the process that holds the lock on the
- * data directory hosts it, the others are clients that try for the lock. When the hosting process dies the system frees the
- * lock, the next one hosts the same data on the same port, and sessions go on.
+ * Hosts the development ZooKeeper server, which listens on loopback and is shared by all nodes of a machine. The process that holds
+ * the lock on the data directory hosts the server. The other processes are clients and poll for the lock. When the hosting process
+ * dies, the operating system releases the lock. The next process then serves the same data on the same port, so sessions continue.
  *
- * <p>If another program has the port, this node connects to that program.
+ * <p>If another program uses the port, this node connects to that program.
  */
 public final class DevelopmentServer extends HostedServer {
 
@@ -28,8 +28,8 @@ public final class DevelopmentServer extends HostedServer {
     private static final Duration POLL = Duration.ofMillis(500);
 
     /**
-     * Locks held or tried by this process. Closing any channel of a file frees all locks that the process has on it, so a
-     * second context must not even open the file.
+     * The lock files that this process holds or is trying to lock. Closing any channel of a file releases all of the process's locks
+     * on that file, so a second application context must not even open the file.
      */
     private static final Set<Path> RESERVED_IN_PROCESS = ConcurrentHashMap.newKeySet();
 
@@ -44,16 +44,18 @@ public final class DevelopmentServer extends HostedServer {
     private boolean reservedInProcess;
 
     /**
-     * @param port where it listens, not 0: the other nodes must find it
-     * @param dataDir where it keeps its data
+     * Creates a server that is not yet started.
+     *
+     * @param port the client port; not 0, because the other nodes must be able to find the server
+     * @param dataDir the directory for the lock file and the data
      * @param tick see {@link #tickTime}
-     * @param login required from clients
+     * @param login the credentials that clients must present
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
         super(POLL);
         if (port < 1 || port > 65535) {
-            throw new IllegalArgumentException("the port of the embedded ZooKeeper server is " + port
-                    + ": it must be between 1 and 65535, since the other nodes of this machine must find it");
+            throw new IllegalArgumentException("ha.zookeeper.embedded.port is " + port
+                    + ". It must be between 1 and 65535, because the other nodes of this machine need a fixed port.");
         }
         this.port = port;
         this.dataDir = dataDir;
@@ -62,12 +64,12 @@ public final class DevelopmentServer extends HostedServer {
         this.login = login;
     }
 
-    /** The data directory when none is configured. */
+    /** Returns the data directory to use if none is configured. */
     public static Path defaultDataDir(int port) {
         return Path.of(System.getProperty("user.home"), ".ha-task", "zookeeper-" + port);
     }
 
-    /** The tick to run it with, and to set as {@link ZooKeeperSettings#tickTime()}. */
+    /** Returns the tick time for an embedded server. {@link ZooKeeperSettings#tickTime()} must have the same value. */
     public static Duration tickTime(Duration configured, Duration sessionTimeout) {
         return EmbeddedZooKeeper.tickTime(configured, sessionTimeout);
     }
@@ -93,7 +95,7 @@ public final class DevelopmentServer extends HostedServer {
             }
             report("is hosted by another process");
         } catch (Exception e) {
-            report("cannot be hosted here, trying again: " + EmbeddedZooKeeper.describeRootCause(e));
+            report("could not be started in this process; retrying: " + EmbeddedZooKeeper.describeRootCause(e));
         }
         return null;
     }
@@ -101,7 +103,7 @@ public final class DevelopmentServer extends HostedServer {
     private @Nullable EmbeddedZooKeeper host() throws Exception {
         if (!isPortFree()) {
             report(
-                    "is not hosted here, because another program has its port. This node connects to that program. If it refuses"
+                    "is not hosted here, because another program uses its port. This node connects to that program. If it refuses"
                             + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
             return null;
         }
@@ -123,11 +125,11 @@ public final class DevelopmentServer extends HostedServer {
         }
     }
 
-    /** Says every new state once, not at every try. */
-    private void report(String what) {
-        if (!what.equals(reported)) {
-            reported = what;
-            log.info("the ZooKeeper server at {} {}", connectString(), what);
+    /** Logs the status if it has changed since the last poll. */
+    private void report(String status) {
+        if (!status.equals(reported)) {
+            reported = status;
+            log.info("The ZooKeeper server at {} {}", connectString(), status);
         }
     }
 
@@ -139,7 +141,7 @@ public final class DevelopmentServer extends HostedServer {
             try {
                 held.close();
             } catch (IOException e) {
-                log.debug("closing the lock of {} failed", dataDir, e);
+                log.debug("Could not release the lock on {}", dataDir, e);
             }
         }
         if (reservedInProcess) {

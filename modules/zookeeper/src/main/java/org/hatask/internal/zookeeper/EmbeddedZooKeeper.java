@@ -21,7 +21,7 @@ import org.hatask.internal.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One ZooKeeper server inside this process, and the configuration that all of ours share. */
+/** Runs one ZooKeeper server inside this process, and provides the configuration that all embedded servers share. */
 final class EmbeddedZooKeeper implements AutoCloseable {
 
     private static final Duration INIT_LIMIT = Duration.ofSeconds(10);
@@ -29,7 +29,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     private static final Duration MAX_SESSION = Duration.ofMinutes(2);
     private static final Duration MIN_TICK = Duration.ofMillis(50);
 
-    /** Sessions end only at multiples of the tick, and leases wait for it: several fit into a session. */
+    /** Sessions expire only at multiples of the tick, and confirming a lease takes one tick, so a session must span several ticks. */
     private static final int TICKS_PER_SESSION = 10;
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
@@ -41,9 +41,9 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /**
-     * The tick of embedded servers, which is also that of {@link ZooKeeperSettings#tickTime()} then.
+     * Returns the tick time for an embedded server. {@link ZooKeeperSettings#tickTime()} must have the same value.
      *
-     * @param configured what the user set or the default: never exceeded
+     * @param configured the configured or default tick time, which is an upper bound unless it is below {@link #MIN_TICK}
      */
     static Duration tickTime(Duration configured, Duration sessionTimeout) {
         Duration fitting = sessionTimeout.dividedBy(TICKS_PER_SESSION);
@@ -51,7 +51,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         return tick.compareTo(MIN_TICK) < 0 ? MIN_TICK : tick;
     }
 
-    /** What every embedded server is configured with. */
+    /** Returns the properties that all embedded servers share. */
     static Properties configuration(Path dataDir, Duration tick) {
         Properties properties = new Properties();
         properties.setProperty("dataDir", dataDir.toAbsolutePath().toString());
@@ -60,7 +60,8 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         properties.setProperty("syncLimit", Long.toString(ticks(SYNC_LIMIT, tick)));
         properties.setProperty("minSessionTimeout", Long.toString(2 * tick.toMillis()));
         properties.setProperty("maxSessionTimeout", Long.toString(MAX_SESSION.toMillis()));
-        // Static in ZooKeeper, so every server of a process has to say it; an ensemble overwrites it.
+        // ZooKeeper keeps this value in a static field, so every server of a process must set it. An ensemble peer
+        // overrides it.
         properties.setProperty("standaloneEnabled", "true");
         properties.setProperty("admin.enableServer", "false");
         properties.setProperty("autopurge.snapRetainCount", "3");
@@ -73,10 +74,11 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /**
-     * Starts a server and waits until it listens, not until it has a quorum. ZooKeeper's own {@code ZooKeeperServerEmbedded} is not used,
-     * because it can take a connection factory only from a system property, which would apply to every server in the process.
+     * Starts a server and waits until the server listens. Does not wait for a quorum. ZooKeeper's own {@code ZooKeeperServerEmbedded}
+     * is not used, because that class takes a connection factory only from a system property, which would apply to every server in the
+     * process.
      *
-     * @param configuration without a client port
+     * @param configuration the server's properties, without a client port
      * @param clients serves the client port; not yet configured
      */
     static EmbeddedZooKeeper start(Properties configuration, InetSocketAddress address, ServerCnxnFactory clients)
@@ -88,7 +90,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         DatadirCleanupManager purge = new DatadirCleanupManager(
                 config.getDataDir(), config.getDataLogDir(), config.getSnapRetainCount(), config.getPurgeInterval());
         try {
-            // No limit per address: on loopback, a stranger has the same address as the node.
+            // No limit per address: on loopback, an unauthorized client has the same address as the node.
             clients.configure(address, 0);
             Runnable stop = config.isDistributed() ? startPeer(config, clients) : startStandalone(config, clients);
             purge.start();
@@ -152,17 +154,17 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         return main::close;
     }
 
-    /** What ZooKeeper writes there, everybody could read whom the directory lets in: no ACL of the data counts on the disk. */
+    /** Creates a directory that only its owner can access. ZooKeeper's ACLs do not protect the files on disk. */
     static void createPrivate(Path directory) throws IOException {
         if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } else {
-            Files.createDirectories(directory); // On Windows the home directory is its user's alone.
+            Files.createDirectories(directory); // On Windows, the home directory is already private.
         }
     }
 
-    /** Returns the root cause. */
+    /** Returns the class and message of the root cause. */
     static String describeRootCause(Throwable e) {
         Throwable root = e;
         while (root.getCause() != null && root.getCause() != root) {

@@ -12,12 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The peer of the ensemble that this node hosts; on a node that is not listed it does nothing. Starts on a thread of its own
- * and tries again for ever, since a quorum needs the others and they may come later. Its data is kept, so that a restarted
- * peer goes on where it was.
+ * Hosts this node's peer of the embedded ensemble. Does nothing on a node that is not listed in the ensemble. The peer starts in the
+ * background and retries without limit, because the other peers may start later. The data is kept across restarts.
  *
- * <p>When the process dies the quorum goes on without it while more
- * than half of the peers live.
+ * <p>The ensemble stays available while more than half of its peers are running.
  */
 public final class EnsemblePeer extends HostedServer {
 
@@ -33,10 +31,12 @@ public final class EnsemblePeer extends HostedServer {
     private @Nullable String reported;
 
     /**
-     * @param nodeId the own node, which need not be listed
-     * @param dataDir of this peer alone
+     * Creates a peer that is not yet started.
+     *
+     * @param nodeId the id of this node, which does not have to be listed
+     * @param dataDir a directory that no other peer uses
      * @param tick see {@link DevelopmentServer#tickTime}; the same on all nodes
-     * @param login required from peers and clients
+     * @param login the credentials that peers and clients must present
      */
     public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, ServerLogin login) {
         super(RETRY);
@@ -48,9 +48,9 @@ public final class EnsemblePeer extends HostedServer {
     }
 
     /**
-     * Starts the peer. Returns at once.
+     * Starts the peer in the background.
      *
-     * @throws IllegalStateException when the data directory belongs to another peer
+     * @throws IllegalStateException if the data directory belongs to another peer or is not writable
      */
     @Override
     public void start() {
@@ -69,16 +69,16 @@ public final class EnsemblePeer extends HostedServer {
             if (Files.exists(myid)) {
                 String found = Files.readString(myid).strip();
                 if (!found.equals(number)) {
-                    throw new IllegalStateException("the data in " + dataDir + " is that of peer " + found
+                    throw new IllegalStateException("The data in " + dataDir + " belongs to peer " + found
                             + " of ha.zookeeper.embedded.ensemble, but node '" + peer.nodeId() + "' is peer " + number
-                            + ": restore the order of the list, or delete the directory to start as a new peer");
+                            + ". Restore the order of the list, or delete the directory to start as a new peer");
                 }
             } else {
                 Files.writeString(myid, number);
             }
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "the data directory " + dataDir + " of the embedded ZooKeeper peer cannot be written: "
+                    "The data directory " + dataDir + " of the embedded ZooKeeper peer cannot be written: "
                             + e.getMessage(),
                     e);
         }
@@ -97,7 +97,7 @@ public final class EnsemblePeer extends HostedServer {
                     new InetSocketAddress(named.getHostString(), named.getPort()),
                     new ClientPort(login));
             log.info(
-                    "peer {} of the embedded ZooKeeper ensemble {} is up; clients at {}, data in {}",
+                    "Started peer {} of the embedded ZooKeeper ensemble {}; client address {}, data in {}",
                     peer.number(),
                     ensemble.servers(),
                     clientAddress,
@@ -107,7 +107,11 @@ public final class EnsemblePeer extends HostedServer {
             String problem = EmbeddedZooKeeper.describeRootCause(e);
             if (!problem.equals(reported)) {
                 reported = problem;
-                log.warn("peer {} at {} cannot start, trying again: {}", peer.number(), clientAddress, problem);
+                log.warn(
+                        "Could not start peer {} of the embedded ZooKeeper ensemble at {}; retrying: {}",
+                        peer.number(),
+                        clientAddress,
+                        problem);
             }
             return null;
         }

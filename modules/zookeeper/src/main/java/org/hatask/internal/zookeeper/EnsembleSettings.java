@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peers of an ensemble of which each node hosts one. The list is the same on every node and in the same order: a peer's
- * number is its place in it.
+ * Describes an embedded ensemble, in which each listed node hosts one peer. The list must have the same order on every node, because a
+ * peer's number is its position in the list.
  *
- * @param peers in order
- * @param remoteClients whether the client ports listen at the listed hosts. Otherwise they listen on loopback
+ * @param peers the peers, in the configured order
+ * @param remoteClients whether the client ports listen at the listed hosts; otherwise they listen on loopback
  */
 public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
 
@@ -27,12 +27,14 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
     private static final int ELECTION_PORT = 3888;
 
     /**
-     * @param number its id in ZooKeeper, from 1
-     * @param nodeId the node that hosts it
-     * @param host where it listens
-     * @param clientPort for clients
-     * @param peerPort for followers
-     * @param electionPort for the quorum's own election
+     * Describes one server of the ensemble.
+     *
+     * @param number the server id in ZooKeeper, starting at 1
+     * @param nodeId the id of the node that hosts the peer
+     * @param host the host name or address at which the peer listens
+     * @param clientPort the port for clients
+     * @param peerPort the port to which followers connect
+     * @param electionPort the port for ZooKeeper's own leader election
      */
     public record Peer(int number, String nodeId, String host, int clientPort, int peerPort, int electionPort) {
 
@@ -46,8 +48,10 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
     }
 
     /**
+     * Parses the value of {@code ha.zookeeper.embedded.ensemble}.
+     *
      * @param texts each {@code nodeId@host} or {@code nodeId@host:clientPort:peerPort:electionPort}
-     * @throws IllegalArgumentException saying what is wrong with which of them
+     * @throws IllegalArgumentException if an entry is malformed or duplicated, or the list has no peers or exactly two
      */
     public static EnsembleSettings parse(List<String> texts, boolean remoteClients) {
         if (texts.isEmpty()) {
@@ -70,8 +74,8 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
         }
         if (peers.size() == 2) {
             throw new IllegalArgumentException(
-                    "ha.zookeeper.embedded.ensemble has two peers, of which the death of either would"
-                            + " leave the cluster without a master: list a third one, on any machine, or only one");
+                    "ha.zookeeper.embedded.ensemble has two peers, so the loss of either one would"
+                            + " leave the cluster without a master. List a third peer, on any machine, or only one.");
         }
         return new EnsembleSettings(peers, remoteClients);
     }
@@ -90,23 +94,23 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
                 port(text, matcher.group(5), ELECTION_PORT));
     }
 
-    private static int port(String text, @Nullable String digits, int otherwise) {
+    private static int port(String text, @Nullable String digits, int defaultPort) {
         if (digits == null) {
-            return otherwise;
+            return defaultPort;
         }
         int port = digits.length() > 5 ? -1 : Integer.parseInt(digits);
         if (port < 1 || port > 65535) {
-            throw malformed(text, digits + " is no port");
+            throw malformed(text, digits + " is not a valid port");
         }
         return port;
     }
 
-    private static IllegalArgumentException malformed(String text, String why) {
-        return new IllegalArgumentException(
-                "ha.zookeeper.embedded.ensemble has '" + text + "': " + why + "; example: n1@10.0.0.1:2181:2888:3888");
+    private static IllegalArgumentException malformed(String text, String problem) {
+        return new IllegalArgumentException("ha.zookeeper.embedded.ensemble has the invalid entry '" + text + "': "
+                + problem + ". Example: n1@10.0.0.1:2181:2888:3888");
     }
 
-    /** The peer that this node hosts; empty when it is a client only. */
+    /** Returns the peer that the node hosts, or an empty value if the node is only a client. */
     public Optional<Peer> peerOf(String nodeId) {
         return peers.stream().filter(peer -> peer.nodeId().equals(nodeId)).findFirst();
     }

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the addresses of ZooKeeper's servers each time that one is tried, as a name may be known later. Tells once of one that is not,
- * where ZooKeeper's client would do so with a stack trace at every try.
+ * Resolves the host of a ZooKeeper server at every connection attempt, because a name may become resolvable later. Logs an unknown
+ * host once, whereas ZooKeeper's client would log a stack trace at every attempt.
  */
 final class HostLookup implements StaticHostProvider.Resolver {
 
@@ -36,16 +36,16 @@ final class HostLookup implements StaticHostProvider.Resolver {
 
     @Override
     public InetAddress[] getAllByName(String name) throws UnknownHostException {
-        String part = "host " + name;
+        String problemKey = "host " + name;
         try {
             InetAddress[] found = InetAddress.getAllByName(name);
-            problems.clear(part);
+            problems.clear(problemKey);
             return found;
         } catch (UnknownHostException e) {
-            String text = "this machine does not know ZooKeeper's host '" + name
-                    + "': correct ha.zookeeper.connect-string, or the name service";
-            if (problems.show(part, text)) {
-                log.warn("[{}] {}; trying again", cluster, text);
+            String text = "Cannot resolve the ZooKeeper host '" + name
+                    + "'. Correct ha.zookeeper.connect-string or the DNS entry";
+            if (problems.show(problemKey, text)) {
+                log.warn("[{}] {}. This node keeps retrying", cluster, text);
             }
             throw e;
         }

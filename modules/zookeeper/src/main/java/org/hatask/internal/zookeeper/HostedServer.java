@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ZooKeeper server that this process tries to host until it succeeds or is closed. The thread {@code ha-zookeeper-server} owns the
- * state, including that of the subclasses.
+ * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. The thread {@code
+ * ha-zookeeper-server} owns the state, including that of the subclasses.
  */
 public abstract sealed class HostedServer implements AutoCloseable, Supervised permits DevelopmentServer, EnsemblePeer {
 
@@ -29,7 +29,7 @@ public abstract sealed class HostedServer implements AutoCloseable, Supervised p
     /** Starts the server, or returns null if that is not possible now. */
     abstract @Nullable EmbeddedZooKeeper tryToStart();
 
-    /** Releases the resources that {@link #tryToStart} has acquired, after it has failed or the server has stopped. */
+    /** Releases the resources that {@link #tryToStart} has acquired, after a failed start or after the server has stopped. */
     void release() {}
 
     /** Starts trying to host the server, and returns at once. */

@@ -8,14 +8,14 @@ import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sections beside those of the application in Java's one configuration of logins (JAAS), which is where ZooKeeper looks. Whatever is
- * not ours is answered as before.
+ * Adds login sections to the JVM-wide JAAS configuration, from which ZooKeeper reads its credentials. Lookups of all other sections
+ * are delegated to the application's configuration. Thread-safe.
  */
 final class JaasSections extends Configuration {
 
     private static final Map<String, AppConfigurationEntry> SECTIONS = new ConcurrentHashMap<>();
 
-    /** What the application has set, or null where it has left it to Java. */
+    /** The configuration that was installed before this one, or null if there was none. */
     private final @Nullable Configuration application;
 
     private JaasSections(@Nullable Configuration application) {
@@ -34,7 +34,7 @@ final class JaasSections extends Configuration {
         try {
             return Configuration.getConfiguration();
         } catch (SecurityException e) {
-            return null; // There is no file, as in most applications.
+            return null; // No JAAS file is configured, as in most applications.
         }
     }
 
@@ -48,7 +48,9 @@ final class JaasSections extends Configuration {
         return other == null ? null : other.getAppConfigurationEntry(name);
     }
 
-    /** An application may name its file only after we were here. */
+    /**
+     * Loads the JAAS file, which the application may have configured after this class was installed. Returns null if there is none.
+     */
     private static @Nullable Configuration file() {
         try {
             return Configuration.getInstance("JavaLoginConfig", null);

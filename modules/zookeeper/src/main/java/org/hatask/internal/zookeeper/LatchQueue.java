@@ -11,11 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Curator's {@link LeaderLatch}: first is who leads it. Belongs to the loop; the latch's listener runs under the latch's monitor on
- * ZooKeeper's event thread and only hands over.
+ * Implements the candidate queue with Curator's {@link LeaderLatch}: the leader of the latch is the first candidate. Owned by the
+ * coordination loop. The latch calls its listener on ZooKeeper's event thread while holding the latch's monitor, so the listener only
+ * submits work to the loop.
  *
- * <p>A latch does not notice when its own node is deleted by another, nor when its creation was refused. So it is replaced by
- * a new one whenever somebody finds its node gone, with every new session, and when it has no node for too long.
+ * <p>A latch does not detect that another client has deleted its znode, or that the creation was refused. The latch is therefore
+ * replaced when its znode is found missing, with every new session, and when it has had no znode for a session timeout.
  */
 final class LatchQueue implements CandidateQueue {
 
@@ -38,7 +39,7 @@ final class LatchQueue implements CandidateQueue {
         this.position = new QueuePosition(store, state);
     }
 
-    /** What stands in the latch's node of that member. */
+    /** Returns the content of the member's candidate znode. */
     static String candidateId(Node node) {
         return node.id() + "/" + node.incarnation();
     }
@@ -64,13 +65,16 @@ final class LatchQueue implements CandidateQueue {
         try {
             fresh.start();
         } catch (Exception e) {
-            store.problems().show(PROBLEM, "this node does not stand for election: " + e);
-            log.warn("[{}] this node does not stand for election; trying again", store.cluster(), e);
+            store.problems().show(PROBLEM, "This node could not join the election: " + e);
+            log.warn(
+                    "[{}] This node could not join the election and cannot become master; retrying",
+                    store.cluster(),
+                    e);
         }
     }
 
-    private void changed(LeaderLatch which) {
-        if (which == latch) {
+    private void changed(LeaderLatch source) {
+        if (source == latch) {
             changed.run();
         }
     }
@@ -105,8 +109,8 @@ final class LatchQueue implements CandidateQueue {
             try {
                 old.close();
             } catch (IOException | RuntimeException e) {
-                // Its node goes with the session at the latest.
-                log.debug("closing the latch failed", e);
+                // The znode is ephemeral, so the end of the session deletes it in any case.
+                log.debug("Could not close the leader latch", e);
             }
         }
     }
@@ -123,9 +127,9 @@ final class LatchQueue implements CandidateQueue {
             store.problems().clear(PROBLEM);
         } else if (store.loop().nanoTime() - enteredNanos
                 > store.sessionTimeout().toNanos()) {
-            String text = "this node takes no part in the election: its node below "
+            String text = "This node cannot join the election, because its znode below "
                     + store.paths().election()
-                    + " could not be created; check ha.zookeeper.auth and the rights on that node";
+                    + " could not be created. Check ha.zookeeper.auth and the ACL of that path";
             store.problems().show(PROBLEM, text);
             log.warn("[{}] {}", store.cluster(), text);
             enter();

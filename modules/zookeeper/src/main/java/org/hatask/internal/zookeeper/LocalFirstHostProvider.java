@@ -8,16 +8,20 @@ import java.util.function.LongSupplier;
 import org.apache.zookeeper.client.HostProvider;
 
 /**
- * Has a node that hosts a server itself connect to that one, and to another only when it has had no answer there for a while.
- * ZooKeeper's client takes any server, and when that dies waits for up to a second before it takes the next: with the process
- * of a master goes its server, and nodes that were connected there could neither bear witness nor take over meanwhile. When
- * the quorum elects a leader no server answers, hence the patience: who went elsewhere then would stay there.
+ * Connects a node to the ZooKeeper server in its own process, and falls back to other servers only after a delay.
  *
- * <p>Used by one thread, that of the client's connection.
+ * <p>By default, ZooKeeper's client picks any server, and waits up to a second before trying the next one when that server dies. If
+ * the master's process dies, its embedded server dies too. Nodes that were connected to that server could then neither confirm the
+ * failure nor take over during that second.
+ *
+ * <p>No server responds while the ensemble elects a leader. Without the delay, a node would move to another server then and stay
+ * there.
+ *
+ * <p>Used only by the client's connection thread.
  */
 final class LocalFirstHostProvider implements HostProvider {
 
-    /** Of the session timeout: enough of it is left to go elsewhere. */
+    /** The fallback starts after a third of the session timeout, which leaves enough time to reach another server. */
     private static final int FALLBACK_DIVISOR = 3;
 
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -36,7 +40,11 @@ final class LocalFirstHostProvider implements HostProvider {
         this.nanoTime = nanoTime;
     }
 
-    /** @param ownServer {@code host:port} */
+    /**
+     * Creates a provider with a fallback delay that fits the session timeout.
+     *
+     * @param ownServer the {@code host:port} of the server in this process
+     */
     static HostProvider of(String ownServer, HostProvider all, int sessionTimeoutMillis) {
         return new LocalFirstHostProvider(
                 HostLookup.addresses(ownServer).iterator().next(),
@@ -59,7 +67,7 @@ final class LocalFirstHostProvider implements HostProvider {
         } else if (now - connectingSince >= fallbackDelay.toNanos()) {
             return all.next(spinDelay);
         } else {
-            // Who has never been connected would not wait between two tries.
+            // A client that has never been connected does not pause between attempts by itself.
             LockSupport.parkNanos(PAUSE.toNanos());
         }
         return new InetSocketAddress(localServer.getHostString(), localServer.getPort());

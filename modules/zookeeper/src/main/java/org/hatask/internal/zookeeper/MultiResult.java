@@ -8,12 +8,12 @@ import org.apache.zookeeper.OpResult.GetDataResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a multi.
+ * Holds the result of a ZooKeeper {@code multi} request.
  *
- * @param code OK, the error of the operation that failed, or that of the connection
- * @param results one per operation; empty when no answer came
- * @param sentNanos when it was handed to the client, on the monotonic clock
- * @param ackedNanos when the answer was seen
+ * @param code OK, the error of the failed operation, or a connection error
+ * @param results one result per operation; empty if no response arrived
+ * @param sentNanos when the request was passed to the client, on the monotonic clock
+ * @param ackedNanos when the response was received, on the same clock
  */
 public record MultiResult(Code code, List<OpResult> results, long sentNanos, long ackedNanos) {
 
@@ -21,12 +21,12 @@ public record MultiResult(Code code, List<OpResult> results, long sentNanos, lon
         return code == Code.OK;
     }
 
-    /** Whether nobody knows what became of it. */
+    /** Returns whether the connection or session was lost, so that the request may or may not have been applied. */
     public boolean isOutcomeUnknown() {
         return isOutcomeUnknown(code);
     }
 
-    /** Whether nobody knows what became of what was answered so. */
+    /** Returns whether the code means that a request may or may not have been applied. */
     public static boolean isOutcomeUnknown(Code code) {
         return isConnectionLoss(code) || isSessionLoss(code);
     }
@@ -42,7 +42,7 @@ public record MultiResult(Code code, List<OpResult> results, long sentNanos, lon
         return code == Code.SESSIONEXPIRED || code == Code.AUTHFAILED;
     }
 
-    /** Index of the operation that failed, -1 when there is none. */
+    /** Returns the index of the failed operation, or -1 if there is none. */
     public int failedIndex() {
         for (int i = 0; i < results.size(); i++) {
             if (errorOf(i) != Code.OK) {
@@ -59,7 +59,7 @@ public record MultiResult(Code code, List<OpResult> results, long sentNanos, lon
         return results.get(index) instanceof ErrorResult error ? Code.get(error.getErr()) : Code.OK;
     }
 
-    /** What was read by this operation, or null when there is no such node. */
+    /** Returns the data that the operation has read, or null if the read failed, for example because the znode does not exist. */
     @Nullable
     GetDataResult data(int index) {
         return index < results.size() && results.get(index) instanceof GetDataResult data ? data : null;

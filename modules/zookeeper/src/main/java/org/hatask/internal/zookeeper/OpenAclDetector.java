@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds nodes of the cluster that everybody may write although there are credentials: they were made before those were set, and
- * who creates what exists already changes nothing of it.
+ * Reports znodes of the cluster that other clients can access although {@code ha.zookeeper.auth} is set. This happens if the znodes
+ * were created before the credentials were configured, because an existing znode keeps its ACL. Runs on the coordination loop after
+ * every connect.
  */
 final class OpenAclDetector implements Store.SessionListener {
 
@@ -38,15 +39,15 @@ final class OpenAclDetector implements Store.SessionListener {
 
     private void check(ZooKeeperSession session) {
         if (store.settings().ownServer() != null) {
-            // An embedded quorum belongs to this cluster. Its client port already refuses strangers; this is a second
-            // barrier.
+            // An embedded ensemble belongs to this cluster. Its client port already refuses unauthorized clients; these
+            // ACLs are a second barrier.
             OPEN_BY_DEFAULT.forEach(session::restrict);
         }
         StorePaths paths = store.paths();
         List<String> all = new ArrayList<>(paths.persistent());
         all.remove(StorePaths.SHARED);
         List<String> open = new ArrayList<>();
-        // Sent at once, answered in order: one round trip for all.
+        // ZooKeeper responds in order, so the requests are pipelined and only the last one is awaited.
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);
         for (String path : all) {
             last = session.acl(path)
@@ -62,7 +63,10 @@ final class OpenAclDetector implements Store.SessionListener {
         last.thenRunAsync(() -> report(open), store.loop()).whenComplete(store.loop()::reportFailure);
     }
 
-    /** Ours name one password, and besides it only whom ZooKeeper itself has authenticated. */
+    /**
+     * Returns whether the ACL grants access to other clients. The cluster's own ACLs have one digest entry, and otherwise only
+     * identities that ZooKeeper has authenticated.
+     */
     private static boolean isOpen(@Nullable List<ACL> acl) {
         List<String> schemes = acl == null
                 ? List.of()
@@ -79,10 +83,10 @@ final class OpenAclDetector implements Store.SessionListener {
             return;
         }
         String root = store.paths().root();
-        String text = "ha.zookeeper.auth is set, but " + String.join(", ", open)
-                + " in ZooKeeper were made before it, or by somebody else, and are open to others: stop all nodes of the"
+        String text = "ha.zookeeper.auth is set, but the znodes " + String.join(", ", open)
+                + " are open to other clients. They were created before the property was set, or by another client. Stop all nodes of the"
                 + " cluster and delete " + root + " (deleteall " + root
-                + " in zkCli.sh), then it is made anew";
+                + " in zkCli.sh); the nodes recreate it at startup";
         if (store.problems().show(PROBLEM, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }

@@ -8,15 +8,16 @@ import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes sure that every request to ZooKeeper is answered. The client answers each one, unless one of its threads dies or drops the
- * callback. Coordination would wait for that answer forever, whereas it can handle a lost connection at any time. Thread-safe.
+ * Ensures that every request to ZooKeeper completes. The client normally completes each request, but not if one of its threads dies or
+ * drops the callback. Coordination would then wait forever, so this class completes an overdue request with a connection loss, which
+ * coordination can handle at any time. Thread-safe.
  */
 final class PendingRequests {
 
     private static final int TIMEOUT_CHECKS = 10;
 
-    /** The open requests, each with the value of {@link #checks} when it was sent. */
-    private final Map<PendingRequest<?>, Long> open = new ConcurrentHashMap<>();
+    /** The pending requests, each with the value of {@link #checks} at the time of sending. */
+    private final Map<PendingRequest<?>, Long> pending = new ConcurrentHashMap<>();
 
     /** Written by the supervisor's thread. */
     private volatile long checks;
@@ -35,7 +36,7 @@ final class PendingRequests {
         void complete(T value) {
             HeapGuard.awaitAvailable();
             response.complete(value);
-            owner.open.remove(this);
+            owner.pending.remove(this);
         }
 
         private void timeOut() {
@@ -43,17 +44,22 @@ final class PendingRequests {
         }
     }
 
-    /** @param connectionLoss the answer that the request gets if the client never answers it */
+    /**
+     * Registers a request.
+     *
+     * @param connectionLoss supplies the response to use if the client never completes the request
+     */
     <T extends @Nullable Object> PendingRequest<T> add(Supplier<T> connectionLoss) {
         PendingRequest<T> request = new PendingRequest<>(this, connectionLoss);
-        open.put(request, checks);
+        pending.put(request, checks);
         return request;
     }
 
+    /** Counts one check of the supervisor, and completes the requests that are overdue. */
     void expire() {
         long now = checks + 1;
         checks = now;
-        open.forEach((request, sent) -> {
+        pending.forEach((request, sent) -> {
             if (now - sent > TIMEOUT_CHECKS) {
                 request.timeOut();
             }

@@ -12,17 +12,19 @@ import org.hatask.internal.coordination.CandidateQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a candidate stands so far in front of the latch's queue that it may soon lead. New ones stand behind, so its place only
- * gets better, and at most by one with each change of a member or of the master: ZooKeeper is asked again when enough have been seen
- * for it to matter. Were it asked at every change, what it sends would grow with the square of the nodes.
+ * Estimates whether this node's candidate is near the front of the election queue, and so may soon become master.
  *
- * <p>Belongs to the loop.
+ * <p>New candidates join at the back, so the position only improves, and by at most one for each member that leaves or each change of
+ * master. This class counts those changes, and queries ZooKeeper again only when the candidate could have reached the front. A query
+ * at every change would make the traffic grow with the square of the number of nodes.
+ *
+ * <p>Owned by the coordination loop.
  */
 final class QueuePosition {
 
     private static final String LATCH = "latch-";
 
-    /** A candidate that stands aside is no change that others see. */
+    /** The position is also refreshed periodically, because the member list does not show that a candidate has left the queue. */
     private static final int REFRESH_AFTER_SESSION_TIMEOUTS = 60;
 
     private final ZooKeeperStore store;
@@ -36,7 +38,7 @@ final class QueuePosition {
     private boolean inFront;
     private long queriedNanos;
 
-    /** At least so many are before this one, as long as it is known and not in front. */
+    /** A lower bound for the number of candidates ahead of this one. Valid if the position is known and not in front. */
     private int ahead;
 
     QueuePosition(ZooKeeperStore store, ClusterState state) {
@@ -44,15 +46,15 @@ final class QueuePosition {
         this.state = state;
     }
 
-    /** True as well while it is not known. */
+    /** Returns whether the candidate may be near the front. Returns true while the position is unknown. */
     boolean isInFront() {
         return !known || inFront || ahead < CandidateQueue.FRONT_SIZE;
     }
 
     /**
-     * Regularly.
+     * Updates the estimate, and queries ZooKeeper if necessary. Called periodically.
      *
-     * @param ownPath the candidate, or null while there is none
+     * @param ownPath the znode of this node's candidate, or null while there is none
      */
     void check(@Nullable String ownPath) {
         if (ownPath == null || !ownPath.equals(path)) {
@@ -82,11 +84,11 @@ final class QueuePosition {
     }
 
     private boolean canSkipQuery() {
-        Duration patience = store.settings().sessionTimeout().multipliedBy(REFRESH_AFTER_SESSION_TIMEOUTS);
-        return !isInFront() && store.loop().nanoTime() - queriedNanos < patience.toNanos();
+        Duration refreshInterval = store.settings().sessionTimeout().multipliedBy(REFRESH_AFTER_SESSION_TIMEOUTS);
+        return !isInFront() && store.loop().nanoTime() - queriedNanos < refreshInterval.toNanos();
     }
 
-    /** How many changes there were since this was asked last. */
+    /** Returns the number of master changes and departed members since the previous call. */
     private int countNewChanges() {
         ClusterView view = state.view();
         int changes = (int) (view.lastEpoch() - epoch);
@@ -107,7 +109,7 @@ final class QueuePosition {
                 .count();
     }
 
-    /** By which the latch sorts. */
+    /** Returns the part of a znode name by which the latch sorts its candidates. */
     private static String sequenceNumber(String name) {
         return StandardLockInternalsDriver.standardFixForSorting(name, LATCH);
     }

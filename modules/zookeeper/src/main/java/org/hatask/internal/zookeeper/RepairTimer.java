@@ -3,8 +3,9 @@ package org.hatask.internal.zookeeper;
 import org.hatask.internal.supervision.HeapGuard;
 
 /**
- * Decides when to repair ZooKeeper's threads after the heap was exhausted. A repair interrupts the connection, so it waits until the
- * leases were renewed; otherwise the pause and the repair together would outlast them. Owned by the supervisor's thread.
+ * Decides when to repair ZooKeeper's threads after the heap was exhausted. A repair interrupts the connection, so the timer waits
+ * until the leases were renewed. Otherwise the pause and the repair together would outlast the leases. Owned by the supervisor's
+ * thread.
  */
 final class RepairTimer {
 

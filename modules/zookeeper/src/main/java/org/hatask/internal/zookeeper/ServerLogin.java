@@ -18,8 +18,8 @@ import org.apache.zookeeper.server.auth.DigestLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials that embedded servers require: from clients at the {@link ClientPort}, and from each other through ZooKeeper's SASL.
- * They are derived from the cluster's keys and do not reveal the keys.
+ * Derives the credentials that embedded servers require, from clients at the {@link ClientPort} and from peers through ZooKeeper's
+ * SASL. The credentials are derived from the cluster's keys and do not reveal the keys. Immutable.
  */
 public final class ServerLogin {
 
@@ -38,7 +38,10 @@ public final class ServerLogin {
     private final Map<String, String> options;
 
     /**
-     * @param keys not empty. A peer logs in with the first key; peers and clients are accepted with any of the keys
+     * Creates the credentials.
+     *
+     * @param keys the cluster's keys; not empty. A peer logs in with the first key; peers and clients are accepted with any of the
+     *     keys
      * @param auth {@code user:password} that admits a client without a key, or null
      */
     public ServerLogin(List<byte[]> keys, @Nullable String auth) {
@@ -70,7 +73,7 @@ public final class ServerLogin {
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
             return mac.doFinal(label.getBytes(StandardCharsets.US_ASCII));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has HmacSHA256", e);
+            throw new IllegalStateException("HmacSHA256 is not available", e);
         }
     }
 
@@ -122,17 +125,19 @@ public final class ServerLogin {
     }
 
     /**
-     * Configures the login between peers. Call it before each start, because the application may have replaced the JAAS configuration.
+     * Configures the login between peers. Must be called before each start, because the application may have replaced the JAAS
+     * configuration.
      *
-     * @throws IllegalStateException where the application forbids what ZooKeeper needs for it
+     * @throws IllegalStateException if the application has enabled ZooKeeper's FIPS mode
      */
     void addTo(Properties configuration) {
         if (Boolean.getBoolean("zookeeper." + FIPS)) {
             throw new IllegalStateException(
-                    "zookeeper.fips-mode is true, and then ZooKeeper has no login by password for the peers"
-                            + " of ha.zookeeper.embedded.ensemble: use an ensemble of its own with ha.zookeeper.connect-string");
+                    "zookeeper.fips-mode is true, which disables the password login that the peers"
+                            + " of ha.zookeeper.embedded.ensemble need. Use an external ensemble and set ha.zookeeper.connect-string.");
         }
-        // ZooKeeper's own default, which forbids MD5 (3.9.6). What is hashed here is a key that nobody can guess.
+        // FIPS mode is ZooKeeper's default and forbids DIGEST-MD5 (3.9.6). MD5 is acceptable here, because the hashed
+        // password is derived from a key and cannot be guessed.
         configuration.setProperty(FIPS, "false");
         JaasSections.add(
                 section,

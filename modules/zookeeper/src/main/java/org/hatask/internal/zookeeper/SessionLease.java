@@ -6,27 +6,29 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Until when a session certainly lives, from the times of its acknowledged writes (docs/mastership.md).
+ * Computes how long a session is guaranteed to stay alive, from the times of its acknowledged writes. See docs/mastership.md.
  *
- * <p>One acknowledged write proves nothing: the leader may not have heard that the session was touched, as a follower tells
- * it only in its ping replies, twice a tick. But those travel on the stream of the requests, in order. So when a write is
- * acknowledged, every earlier one whose own acknowledgement had come a tick before it was sent is known to have touched the
- * session at the leader, and not before it was sent. From the newest such send the session lasts its timeout; a tenth is
- * kept for clocks that run at different speeds.
+ * <p>One acknowledged write does not prove that ZooKeeper's leader has extended the session. A follower reports session activity only
+ * in its ping responses, twice per tick. However, ping responses and requests share one ordered stream. So when a write B is
+ * acknowledged, an earlier write A is confirmed if A was acknowledged at least one tick before B was sent. The leader has then
+ * extended the session, no earlier than the send time of A.
  *
- * <p>Fed by ZooKeeper's event thread, asked by any: guarded by its own lock, which is never held for long. Times are those of
- * {@link System#nanoTime()}, which goes on while a process is stopped; so a process that wakes too late knows it at once.
+ * <p>The lease ends one session timeout after the send time of the latest confirmed write, minus 10% for clock drift.
+ *
+ * <p>ZooKeeper's event thread records acknowledgements, and any thread may read the lease. This object's monitor guards the state.
+ * Times come from {@link System#nanoTime()}, which advances while a process is suspended, so a resumed process detects an expired
+ * lease immediately.
  */
 final class SessionLease {
 
-    /** More than a tick's worth of writes; what does not fit is forgotten, which only makes the lease shorter. */
+    /** Exceeds the number of writes in one tick. Further writes are ignored, which can only shorten the lease. */
     private static final int MAX_CANDIDATES = 128;
 
     private final LongSupplier nanoTime;
     private final long tickNanos;
     private final long lengthNanos;
 
-    /** Acknowledged writes that are newer than the proved one and not proved themselves yet. */
+    /** The acknowledged writes that are newer than the latest confirmed write and are not yet confirmed. */
     private final List<AcknowledgedWrite> candidates = new ArrayList<>();
 
     private boolean acknowledgedAny;
@@ -43,9 +45,9 @@ final class SessionLease {
     }
 
     /**
-     * A write of this session was acknowledged. Acknowledgements may be told in any order.
+     * Records an acknowledged write of this session. Acknowledgements may be recorded in any order.
      *
-     * @return whether the end moved on
+     * @return whether the lease was extended
      */
     synchronized boolean recordAcknowledgement(long sentNanos, long ackedNanos) {
         if (!acknowledgedAny || sentNanos - newestSend > 0) {
@@ -55,22 +57,22 @@ final class SessionLease {
         if (candidates.size() < MAX_CANDIDATES) {
             candidates.add(new AcknowledgedWrite(sentNanos, ackedNanos));
         }
-        boolean moved = false;
+        boolean extended = false;
         for (AcknowledgedWrite write : candidates) {
-            boolean isProved = newestSend - write.acked >= tickNanos;
-            if (isProved && (!confirmed || write.sent - confirmedSend > 0)) {
+            boolean isConfirmed = newestSend - write.acked >= tickNanos;
+            if (isConfirmed && (!confirmed || write.sent - confirmedSend > 0)) {
                 confirmed = true;
                 confirmedSend = write.sent;
-                moved = true;
+                extended = true;
             }
         }
         if (confirmed) {
             candidates.removeIf(write -> write.sent - confirmedSend <= 0);
         }
-        return moved;
+        return extended;
     }
 
-    /** How long it still certainly lives; zero when that is over or was never proved. */
+    /** Returns the remaining lease, or zero if the lease has expired or no write is confirmed yet. */
     synchronized Duration remaining() {
         long left = confirmed ? confirmedSend + lengthNanos - nanoTime.getAsLong() : 0;
         return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;

@@ -11,10 +11,10 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes away what stands in the latch's queue and will never lead: the latch lets everything with a smaller number go first, be it
- * a candidate or not. Looks only while there has been no master for so long that something must be in the way.
+ * Deletes znodes in the election queue that belong to no member. The latch waits for every znode with a lower sequence number, so one
+ * such znode blocks the election. Scans the queue only after the cluster has had no master for two session timeouts.
  *
- * <p>Belongs to the loop.
+ * <p>Owned by the coordination loop.
  */
 final class StrayCandidateCleaner {
 
@@ -74,7 +74,7 @@ final class StrayCandidateCleaner {
                 .whenComplete(store.loop()::reportFailure);
     }
 
-    /** A candidate is ephemeral and holds the id and the incarnation of a member, or of this node. */
+    /** Returns whether the znode is ephemeral and holds the id and incarnation of a member or of this node. */
     private boolean isCandidate(GetDataResult found) {
         if (found.getStat().getEphemeralOwner() == 0) {
             return false;
@@ -93,15 +93,19 @@ final class StrayCandidateCleaner {
                             if (reply.isOk()) {
                                 store.problems()
                                         .invalidRecords()
-                                        .report(path, revision, "is no candidate of a member and was taken away");
+                                        .report(
+                                                path,
+                                                revision,
+                                                "is not the election candidate of any member and was deleted");
                             } else if (reply.code() == Code.NOTEMPTY || reply.code() == Code.NOAUTH) {
                                 store.problems()
                                         .invalidRecords()
                                         .report(
                                                 path,
                                                 revision,
-                                                "is no candidate of a member and cannot be taken away (" + reply.code()
-                                                        + "): delete it, for nobody becomes master before");
+                                                "is not the election candidate of any member and could not be deleted ("
+                                                        + reply.code()
+                                                        + "). No master can be elected until you delete it");
                             }
                         },
                         store.loop())

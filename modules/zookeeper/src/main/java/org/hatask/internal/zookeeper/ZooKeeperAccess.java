@@ -6,11 +6,11 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.data.ACL;
 
 /**
- * What somebody else needs to keep something of the cluster in ZooKeeper.
+ * Gives the task store access to the cluster's data in ZooKeeper.
  *
- * @param client a connection of its own; started and closed by {@link ZooKeeperStore}
- * @param root where the cluster keeps everything
- * @param acls for every node that is created, by its path: ACLs are not inherited
+ * @param client a client that is separate from that of coordination; {@link ZooKeeperStore} starts and closes the client
+ * @param root the root path of the cluster
+ * @param acls returns the ACL for a new znode, by path; ZooKeeper does not inherit ACLs from the parent
  */
 public record ZooKeeperAccess(CuratorFramework client, String root, Function<String, List<ACL>> acls) {
 

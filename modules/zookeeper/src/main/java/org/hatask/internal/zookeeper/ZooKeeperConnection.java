@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Curator's client and what is known of its session. Its state is written by Curator's connection thread alone, which
- * also tells the listeners and must not be held up by them.
+ * Tracks the connection state and the current session of a Curator client. Only Curator's connection thread writes the state. That
+ * thread also calls the listeners, so they must not block.
  */
 final class ZooKeeperConnection {
 
@@ -33,7 +33,7 @@ final class ZooKeeperConnection {
 
     private volatile Connectivity state = Connectivity.CONNECTING;
 
-    /** The last session, connected or not. Belongs to the connection thread. */
+    /** The latest session, even while disconnected. Owned by the connection thread. */
     private @Nullable ZooKeeperSession lastSession;
 
     private volatile @Nullable ZooKeeperSession session;
@@ -61,7 +61,7 @@ final class ZooKeeperConnection {
         return state;
     }
 
-    /** The session while connected, else null. */
+    /** Returns the session, or null while disconnected. */
     @Nullable
     ZooKeeperSession session() {
         return session;
@@ -81,7 +81,7 @@ final class ZooKeeperConnection {
                 listeners.forEach(Store.SessionListener::onInterrupted);
                 listeners.forEach(Store.SessionListener::onSessionLost);
             }
-            case READ_ONLY -> log.trace("read-only connections are never asked for");
+            case READ_ONLY -> log.trace("Ignoring the state READ_ONLY, because read-only connections are not enabled");
         }
     }
 
@@ -99,8 +99,8 @@ final class ZooKeeperConnection {
                     ? lastSession
                     : new ZooKeeperSession(zooKeeper, tickTime, acl, interruptions, requests);
         } catch (Exception e) {
-            // Gone again already: Curator tells of the next state soon.
-            log.debug("connection was lost as soon as it was made", e);
+            // The connection is already lost again. Curator reports the next state shortly.
+            log.debug("The connection to ZooKeeper was lost immediately after connecting", e);
             return;
         }
         lastSession = current;

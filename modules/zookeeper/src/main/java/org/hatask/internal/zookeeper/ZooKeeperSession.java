@@ -33,8 +33,8 @@ import org.hatask.internal.zookeeper.PendingRequests.PendingRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ZooKeeper session and the raw handle it belongs to, which never gets another one. Writes go past Curator on purpose: it would
- * repeat them after a lost connection, and here every write must be known to have been sent once, at a known time.
+ * Wraps one ZooKeeper session and its handle; a handle never gets a second session. Requests bypass Curator, because Curator repeats a
+ * write after a lost connection. The lease requires that every write is sent exactly once, at a known time. Thread-safe.
  */
 final class ZooKeeperSession implements StoreSession {
 
@@ -45,15 +45,19 @@ final class ZooKeeperSession implements StoreSession {
     private final SessionLease lease;
     private final PendingRequests requests;
 
-    /** How often the connection was interrupted; written by Curator's connection thread. */
+    /** The number of connection interruptions. Written by Curator's connection thread. */
     private final AtomicInteger interruptions;
 
-    /** That number when the newest write was sent that has moved the lease on; written by ZooKeeper's event thread. */
+    /**
+     * The value of {@link #interruptions} when the latest write that extended the lease was sent. Written by ZooKeeper's event thread.
+     */
     private volatile int confirmedInterruptions;
 
     /**
-     * @param tickTime of the servers
-     * @param acl for what is created, by its path
+     * Wraps the current session of a connected handle.
+     *
+     * @param tickTime the tick time of the servers
+     * @param acl returns the ACL for a new znode, by path
      */
     ZooKeeperSession(
             ZooKeeper zooKeeper,
@@ -165,10 +169,13 @@ final class ZooKeeperSession implements StoreSession {
         });
     }
 
-    /** What ZooKeeper's client keeps once for each object that is equal, over all interruptions of a session. */
+    /**
+     * Runs a callback when a watch fires. ZooKeeper's client registers equal watchers only once, so a record avoids duplicates when
+     * the same callback is registered again.
+     */
     private record ChangeWatcher(Runnable changed) implements Watcher {
 
-        /** Watches outlive an interruption, and fire after it when they have to. */
+        /** Ignores connection events. A watch survives an interruption, and fires afterwards if the znode has changed. */
         @Override
         public void process(WatchedEvent event) {
             if (event.getType() != Event.EventType.None) {
@@ -178,7 +185,7 @@ final class ZooKeeperSession implements StoreSession {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
+    @SuppressWarnings("NullAway") // NullAway misses the nullable type argument inside the lambda.
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
         PendingRequest<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
         ChildrenCallback callback =
@@ -202,12 +209,12 @@ final class ZooKeeperSession implements StoreSession {
     public CompletableFuture<StoreResponse> createMissing(List<String> paths) {
         CompletableFuture<Code> all = CompletableFuture.completedFuture(Code.OK);
         for (String path : paths) {
-            // Sent at once, answered in order: one round trip for all.
+            // ZooKeeper processes requests in order, so parents and children can be pipelined in one round trip.
             CompletableFuture<Code> one = createPersistent(path);
             all = all.thenCombine(
                     one, (before, code) -> before != Code.OK ? before : code == Code.NODEEXISTS ? Code.OK : code);
         }
-        // Without the right to create below a parent ZooKeeper does not say that the node exists already.
+        // Without the CREATE permission on the parent, ZooKeeper returns NOAUTH even if the znode exists.
         return all.thenCompose(code -> code != Code.NOAUTH
                         ? CompletableFuture.completedFuture(code)
                         : multi(paths.stream().map(path -> Op.check(path, -1)).toList())
@@ -224,7 +231,9 @@ final class ZooKeeperSession implements StoreSession {
         return request.response;
     }
 
-    /** All of them, all at once or none: writes only, or reads only. Completes on ZooKeeper's event thread. */
+    /**
+     * Sends operations as one request; they must be all writes or all reads. Writes are atomic. Completes on ZooKeeper's event thread.
+     */
     CompletableFuture<MultiResult> multi(List<Op> operations) {
         long sent = System.nanoTime();
         PendingRequest<MultiResult> request =
@@ -235,13 +244,13 @@ final class ZooKeeperSession implements StoreSession {
         return request.response;
     }
 
-    /** Gives an existing node the ACL of new nodes. A failure is ignored: the next connection tries again. */
+    /** Gives an existing znode the ACL of new znodes. A failure is ignored, because the next connection tries again. */
     void restrict(String path) {
         zooKeeper.setACL(path, acl.apply(path), -1, (rc, requested, context, stat) -> {}, null);
     }
 
-    /** Who may do what with the node; completes with null when that cannot be read. */
-    @SuppressWarnings("NullAway") // It does not see the nullable type argument inside the lambda.
+    /** Reads the ACL of a znode. Completes with null if the read fails. */
+    @SuppressWarnings("NullAway") // NullAway misses the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {
         PendingRequest<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
         ACLCallback callback =

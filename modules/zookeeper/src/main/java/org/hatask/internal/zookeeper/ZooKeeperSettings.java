@@ -1,19 +1,20 @@
 package org.hatask.internal.zookeeper;
 
 import java.time.Duration;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to reach ZooKeeper and which part of it is ours.
+ * Holds the validated settings for the connection to ZooKeeper.
  *
- * @param cluster name of the cluster: everything lies below {@code /ha/<cluster>}
- * @param connectString servers as ZooKeeper writes them: {@code host:port,host:port}
- * @param sessionTimeout asked for; what the server grants is what counts
- * @param tickTime the servers' tick: the lease waits for it, so it must not be shorter than theirs
- * @param connectionTimeout for one attempt to connect
- * @param auth {@code user:password} of digest authentication, or null for open access
- * @param ownServer that one of the servers which lives in this process, {@code host:port}; null when none does
- * @param login for embedded servers; null for external ones
+ * @param cluster the name of the cluster; all its data is below {@code /ha/<cluster>}
+ * @param connectString the servers, in the form {@code host:port,host:port}
+ * @param sessionTimeout the requested timeout; the server may grant another value, which then applies
+ * @param tickTime the tick time of the servers; a value below their real tick time makes the lease unsafe
+ * @param connectionTimeout the timeout of one connection attempt
+ * @param auth {@code user:password} for digest authentication, or null for open access
+ * @param ownServer the {@code host:port} of the server in this process, or null if there is none
+ * @param login the credentials for embedded servers; null for external servers
  */
 public record ZooKeeperSettings(
         String cluster,
@@ -25,11 +26,13 @@ public record ZooKeeperSettings(
         @Nullable String ownServer,
         @Nullable ServerLogin login) {
 
-    /** How many ticks a session must last for the lease to be renewable in time. */
+    /** The minimum length of a session in ticks. A shorter session leaves no time to renew the lease. */
     static final int MIN_TICKS = 3;
 
     /**
-     * @throws IllegalArgumentException saying which property is wrong and what would be right
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is invalid; the message names the property
      */
     public ZooKeeperSettings {
         if (cluster.isBlank() || cluster.contains("/") || cluster.equals(".") || cluster.equals("..")) {
@@ -42,11 +45,11 @@ public record ZooKeeperSettings(
         requirePositive("ha.zookeeper.tick-time", tickTime);
         requirePositive("ha.zookeeper.connection-timeout", connectionTimeout);
         if (sessionTimeout.compareTo(tickTime.multipliedBy(MIN_TICKS)) < 0) {
-            throw new IllegalArgumentException("ha.zookeeper.session-timeout is " + sessionTimeout.toMillis()
-                    + " ms: it must be at least three ticks of the ZooKeeper server, which are "
-                    + tickTime.multipliedBy(MIN_TICKS).toMillis()
-                    + " ms; raise it, or set ha.zookeeper.tick-time to the tickTime of your servers if that is shorter than "
-                    + tickTime.toMillis() + " ms");
+            throw new IllegalArgumentException("ha.zookeeper.session-timeout is " + Durations.format(sessionTimeout)
+                    + ", but must be at least three ticks of the ZooKeeper server, which is "
+                    + Durations.format(tickTime.multipliedBy(MIN_TICKS))
+                    + ". Raise it, or set ha.zookeeper.tick-time to the tickTime of your servers if that is shorter than "
+                    + Durations.format(tickTime));
         }
         if (auth != null && auth.indexOf(':') < 1) {
             throw new IllegalArgumentException("ha.zookeeper.auth must be user:password");
@@ -55,14 +58,15 @@ public record ZooKeeperSettings(
 
     private static void requirePositive(String property, Duration value) {
         if (value.isNegative() || value.toMillis() == 0) {
-            throw new IllegalArgumentException(property + " is " + value + ": it must be at least 1 ms");
+            throw new IllegalArgumentException(
+                    property + " is " + Durations.format(value) + ", but must be at least 1ms");
         }
     }
 
-    /** Without the password. */
+    /** Returns a description that omits the password. */
     @Override
     public String toString() {
-        return "cluster " + cluster + " at " + connectString + ", session timeout " + sessionTimeout + ", tick "
-                + tickTime + (auth == null ? "" : ", authenticated");
+        return "cluster " + cluster + " at " + connectString + ", session timeout " + Durations.format(sessionTimeout)
+                + ", tick " + Durations.format(tickTime) + (auth == null ? "" : ", authenticated");
     }
 }

@@ -25,17 +25,18 @@ import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ZooKeeper as the {@link Store} of coordination: one client, with the one session of this node. What else is kept in ZooKeeper has a
- * client of its own, so that it cannot hold up what the mastership rests on. {@link #start()} never waits for ZooKeeper; connections
- * are tried for ever.
+ * Implements the coordination {@link Store} with one ZooKeeper client, which holds the session of this node. The task store gets a
+ * separate client, so that its requests cannot delay the renewal of the master's lease. {@link #start()} never waits for ZooKeeper,
+ * and connection attempts are repeated without limit.
  *
- * <p>Construct everything that listens before {@link #start()}; close it all before {@link #close()}. The status is written
- * under this object's lock by Curator's connection thread.
+ * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards the status, which
+ * Curator's connection thread writes.
  */
 public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
@@ -60,7 +61,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private boolean started;
     private boolean closed;
 
-    /** For whoever keeps something else there, if anybody does. */
+    /** The client of the task store; null until {@link #access()} is called. */
     private @Nullable CuratorFramework taskStoreClient;
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
@@ -88,14 +89,14 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     /**
-     * ZooKeeper's client needs these classes before it connects, with TLS or without: meanwhile the application can go on
-     * starting. Not the platform's default context, which may still be configured.
+     * Loads the TLS classes in the background while the application starts. ZooKeeper's client needs them before connecting, even
+     * without TLS. The default context is not used, because the application may still configure that context.
      */
     private static void loadTls() {
         try {
             SSLContext.getInstance("TLS");
         } catch (NoSuchAlgorithmException e) {
-            log.debug("there is no TLS here", e);
+            log.debug("TLS is not available", e);
         }
     }
 
@@ -106,11 +107,11 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 .connectionTimeoutMs(
                         Math.toIntExact(settings.connectionTimeout().toMillis()))
                 .retryPolicy(new BoundedExponentialBackoffRetry(100, 2_000, 29))
-                // The ensemble's own list may hold addresses that are of no use here, such as 0.0.0.0.
+                // The ensemble's own server list may contain unusable addresses, such as 0.0.0.0.
                 .ensembleTracker(false)
-                // Curator does not end a thread of its own for them when it is closed (5.9.0).
+                // Curator 5.9.0 does not stop its own callback thread on close.
                 .runSafeService(callbacks)
-                // A short interruption must not make the latch give up its node.
+                // A short interruption must not make the latch delete its znode.
                 .connectionStateErrorPolicy(new SessionConnectionStateErrorPolicy())
                 .aclProvider(new ACLProvider() {
                     @Override
@@ -145,7 +146,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     @Override
     public @Nullable String check() {
         if (!HeapGuard.isAvailable()) {
-            return null; // A repair that is interrupted halfway would do harm.
+            return null; // Running out of memory during a repair would leave the client broken.
         }
         connection.requests().expire();
         for (Supervised client : clients) {
@@ -157,7 +158,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return callbacks.check();
     }
 
-    /** Starts to connect. Returns at once, whether or not ZooKeeper can be reached. */
+    /** Starts connecting in the background, whether or not ZooKeeper can be reached. */
     public void start() {
         synchronized (this) {
             started = true;
@@ -173,7 +174,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return settings;
     }
 
-    // ---- the store
+    // Store
 
     @Override
     public String name() {
@@ -200,7 +201,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return settings.sessionTimeout();
     }
 
-    /** See {@link SessionLease}. */
+    /** Returns slightly more than one tick; {@link SessionLease} explains why. */
     @Override
     public Duration confirmationDelay() {
         return settings.tickTime().plusMillis(1);
@@ -231,23 +232,23 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return problems;
     }
 
-    // ---- for those who know that it is ZooKeeper
+    // ZooKeeper-specific access
 
     CuratorFramework client() {
         return connection.client();
     }
 
-    /** For every node we create: ACLs are not inherited. */
+    /** Returns the ACL for new znodes. ZooKeeper does not inherit ACLs from the parent. */
     List<ACL> acl() {
         return acl;
     }
 
-    /** The same for what is made by its path: below the one that all clusters share, others may make theirs. */
+    /** Returns the ACL for a new znode at this path. The root that all clusters share allows other clusters to create children. */
     List<ACL> acl(String path) {
         return settings.auth() != null && path.equals(StorePaths.SHARED) ? SHARED_ACL : acl;
     }
 
-    /** For whoever keeps something of the cluster in ZooKeeper, too: a client of its own, from the first call on. */
+    /** Returns the access for the task store. The first call creates a separate client. */
     public synchronized ZooKeeperAccess access() {
         CuratorFramework client = taskStoreClient;
         if (client == null) {
@@ -260,7 +261,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return new ZooKeeperAccess(client, paths.root(), this::acl);
     }
 
-    // ---- how it is
+    // Status
 
     @Override
     public synchronized CoordinationStatus status() {
@@ -270,17 +271,17 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     private void checkTimeout(StoreSession session) {
-        Duration asked = settings.sessionTimeout();
-        if (session.timeout().equals(asked)) {
+        Duration requested = settings.sessionTimeout();
+        if (session.timeout().equals(requested)) {
             problems.clear("session");
             return;
         }
-        String text = "ZooKeeper granted a session timeout of "
-                + session.timeout().toMillis() + " ms instead of " + asked.toMillis() + " ms";
+        String text = "ZooKeeper granted a session timeout of " + Durations.format(session.timeout()) + " instead of "
+                + Durations.format(requested);
         if (session.timeout().compareTo(settings.tickTime().multipliedBy(ZooKeeperSettings.MIN_TICKS)) < 0) {
             text += ", which is less than three ticks of "
-                    + settings.tickTime().toMillis()
-                    + " ms: no node can hold the mastership safely; raise maxSessionTimeout of the servers or correct"
+                    + Durations.format(settings.tickTime())
+                    + ". No node can hold the mastership safely. Raise maxSessionTimeout of the servers or correct"
                     + " ha.zookeeper.tick-time";
             problems.show("session", text);
         }
@@ -299,17 +300,20 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         switch (now) {
             case CONNECTED ->
                 log.info(
-                        "[{}] connected to ZooKeeper at {} after {} ms",
+                        "[{}] Connected to ZooKeeper at {} after {}",
                         settings.cluster(),
                         settings.connectString(),
-                        lasted.toMillis());
+                        Durations.format(lasted));
             case SUSPENDED ->
                 log.warn(
-                        "[{}] lost the connection to ZooKeeper at {}; trying again",
+                        "[{}] Lost the connection to ZooKeeper at {}; reconnecting. This node's leases expire unless it reconnects in time",
                         settings.cluster(),
                         settings.connectString());
-            case LOST -> log.warn("[{}] the session with ZooKeeper is lost; trying again", settings.cluster());
-            case CONNECTING -> log.trace("never entered again, was {}", before);
+            case LOST ->
+                log.warn(
+                        "[{}] The ZooKeeper session has expired. This node rejoins the cluster when it has a new session",
+                        settings.cluster());
+            case CONNECTING -> log.trace("Unexpected change from {} to CONNECTING", before);
         }
     }
 
@@ -318,7 +322,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
             CoordinationStatus status = status();
             if (status.state() != Connectivity.CONNECTED) {
                 log.warn(
-                        "[{}] no connection to ZooKeeper at {} since {}; trying again",
+                        "[{}] No connection to ZooKeeper at {} since {}; still retrying. Check the servers and ha.zookeeper.connect-string",
                         settings.cluster(),
                         settings.connectString(),
                         status.since());
@@ -327,7 +331,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         });
     }
 
-    /** Ends the session, and with it whatever was left of this node. */
+    /** Closes the session, which deletes the remaining ephemeral znodes of this node. */
     @Override
     public void close() {
         CuratorFramework second;

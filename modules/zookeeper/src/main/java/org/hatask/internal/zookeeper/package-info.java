@@ -1,4 +1,7 @@
-/** Membership, election and the embedded servers: the only place that knows Curator and ZooKeeper. */
+/**
+ * Implements the coordination store on ZooKeeper, with Curator's leader latch for the election. Also contains the embedded development
+ * server and the embedded ensemble. Comments use "znode" for an entry in ZooKeeper, and "node" for a member of the cluster.
+ */
 @NullMarked
 package org.hatask.internal.zookeeper;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ClosedNodeTest {
 
-    /** Ours, Curator's, and those of ZooKeeper's client; the server's come and go as it likes. */
+    /** Returns the threads of HA Task, Curator and ZooKeeper's client. The server's threads start and stop independently. */
     private static final Set<String> NAMES = Set.of("ha-", "Curator-", "SendThread", "EventThread");
 
     @Test

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three real servers, of which the second leads; two nodes, each at a server of its own. The master's server is cut off from
- * the other two and goes on answering what can be read, as a server does for {@code syncLimit} ticks.
+ * Tests a master whose ZooKeeper server is cut off from the ensemble. There are three real servers, of which the second is the leader,
+ * and two nodes on different servers. The isolated server keeps serving reads for {@code syncLimit} ticks.
  */
 @Timeout(180)
 @Proof
@@ -41,16 +41,16 @@ class CutOffServerTest {
     private static final int SERVERS = 3;
     private static final int LEADER = 1;
 
-    /** How long a server that is cut off does not notice: until well after the takeover, for the look at it below. */
+    /** How long an isolated server keeps serving: until well after the failover, so that the test can read its stale data. */
     private static final Duration SYNC_LIMIT = TestNode.SESSION.multipliedBy(2);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Integer> clientPorts = new ArrayList<>();
 
-    /** Of each server, its way to the leader; null for the leader itself. */
+    /** The proxy from each server to the leader; null for the leader itself. */
     private final List<TcpProxy> waysToLeader = new ArrayList<>();
 
-    /** Between the leader and the others, for what servers say when they elect a leader. */
+    /** The proxies for the election traffic between the leader and the other servers. */
     private final List<TcpProxy> electionWays = new ArrayList<>();
 
     @TempDir
@@ -63,7 +63,7 @@ class CutOffServerTest {
             clientPorts.add(ports.get(3 * i));
             waysToLeader.add(i == LEADER ? null : open(new TcpProxy(ports.get(3 * LEADER + 1))));
         }
-        // The first two elect the one with the larger number; the third finds it in office.
+        // The first two servers elect the one with the larger id, and the third joins as a follower.
         for (int i = 0; i < SERVERS; i++) {
             open(EmbeddedZooKeeper.start(
                     configuration(i, ports),
@@ -83,7 +83,7 @@ class CutOffServerTest {
         properties.setProperty("standaloneEnabled", "false");
         properties.setProperty("syncLimit", Long.toString(SYNC_LIMIT.dividedBy(TestNode.TICK)));
         for (int i = 0; i < SERVERS; i++) {
-            // Everybody speaks with the leader through a way of his own.
+            // Each server connects to the leader through its own proxy.
             boolean throughProxy = i == LEADER && self != LEADER;
             int quorumPort = throughProxy ? waysToLeader.get(self).port() : ports.get(3 * i + 1);
             properties.setProperty("server." + (i + 1), "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
@@ -92,8 +92,8 @@ class CutOffServerTest {
     }
 
     /**
-     * The one with the larger number connects. Did the other one, then it would be called back at the address that it names
-     * itself, past the proxy: so it is told a port where nobody listens.
+     * Returns the election port of a peer. Only the server with the larger id may connect: otherwise ZooKeeper would call back on an
+     * address that bypasses the proxy. The other server therefore gets an unused port.
      */
     private int electionPort(int self, int other, List<Integer> ports) {
         int real = ports.get(3 * other + 2);
@@ -136,7 +136,7 @@ class CutOffServerTest {
         cutOffTheMastersServer(TestNode.LOWEST, 2, true);
     }
 
-    /** The other two notice when it has been silent for long enough, and elect another leader between themselves. */
+    /** Isolates a server. The other two detect that after a timeout, and elect a leader between themselves. */
     @Test
     void theMasterAtTheLeadingServerStopsBeforeTheNextOneStarts() throws Exception {
         TestNode master = start("n1", LEADER, TestNode.OLDEST);
@@ -169,7 +169,7 @@ class CutOffServerTest {
 
             way.freeze();
             long nextEpoch = stopsBeforeTheNextOneStarts(master, next, reader, "a follower, round " + round);
-            // To this moment its server knows of nothing.
+            // So far, the isolated server has not detected anything.
             assertThat(epochOf(reader)).isLessThan(nextEpoch);
 
             way.resume();
@@ -182,7 +182,7 @@ class CutOffServerTest {
         return Objects.requireNonNull(waysToLeader.get(server));
     }
 
-    /** Another connection than the master's own, on which no answer comes as soon as it waits for one to a write. */
+    /** Opens a separate client, because the master's own connection blocks behind its pending write. */
     private ZooKeeper reader(int server) throws Exception {
         ZooKeeper reader = open(new ZooKeeper(address(server), (int) LONG.toMillis(), event -> {}));
         await().atMost(LONG).until(() -> reader.getState().isConnected());
@@ -194,10 +194,10 @@ class CutOffServerTest {
         return node.start();
     }
 
-    /** Returns the epoch of the next one. */
+    /** Returns the epoch of the next master. */
     private static long stopsBeforeTheNextOneStarts(TestNode master, TestNode next, ZooKeeper reader, String server)
             throws Exception {
-        long epoch = master.state.view().lastEpoch(); // Its lease may be over already.
+        long epoch = master.state.view().lastEpoch(); // The master's lease may already have expired.
         long cut = System.nanoTime();
         long held = 0;
         long stopped = 0;
@@ -205,7 +205,8 @@ class CutOffServerTest {
         long answered = 0;
         long nextEpoch = 0;
         while (taken == 0 && System.nanoTime() - cut < LONG.toNanos()) {
-            // In this order: what is held here was held when the next one is asked, or the line below tells.
+            // The order matters: if the old master still holds its lease here, it also held the lease when the
+            // successor was checked.
             long before = System.nanoTime();
             if (master.epoch() != 0) {
                 held = before;
@@ -217,7 +218,7 @@ class CutOffServerTest {
             nextEpoch = next.epoch();
             if (nextEpoch != 0) {
                 assertThat(master.epoch()).as("held by both").isZero();
-                // Else this thread was held up since it asked the master: that has stopped, as the next round sees.
+                // Otherwise this thread was delayed after checking the old master, and the next round detects the loss.
                 taken = stopped == 0 ? 0 : System.nanoTime();
             }
             LockSupport.parkNanos(500_000);
@@ -234,13 +235,13 @@ class CutOffServerTest {
         return nextEpoch;
     }
 
-    /** The server knows of nothing: not that the session has ended, not that there is another master. */
+    /** Checks that the isolated server has seen neither the end of the session nor the new master. */
     private static long epochOf(ZooKeeper reader) throws Exception {
         byte[] read = reader.getData(new StorePaths("test").master(), false, null);
         return RecordCodec.readMaster(read).orElseThrow().epoch();
     }
 
-    /** Both members, one master, and the other could take over at once. */
+    /** Waits until both nodes are members, one is the master, and the other is ready to take over. */
     private static void awaitSettled(TestNode first, TestNode second, boolean firstReturns) {
         await().atMost(LONG)
                 .until(() -> first.isMaster() != second.isMaster()

@@ -170,7 +170,7 @@ class EmbeddedServersTest {
                 EnsembleSettings.parse(List.of("n1@127.0.0.1"), false), "n1", directory, TestNode.TICK, LOGIN));
         assertThatThrownBy(peer::start)
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("is that of peer 7")
+                .hasMessageContaining("belongs to peer 7")
                 .hasMessageContaining("order of the list");
     }
 

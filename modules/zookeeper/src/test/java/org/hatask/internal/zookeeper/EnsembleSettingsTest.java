@@ -75,8 +75,8 @@ class EnsembleSettingsTest {
     void twoPeersAreRefusedSinceNeitherMayDie() {
         assertThatThrownBy(() -> EnsembleSettings.parse(List.of("n1@a", "n2@b"), true))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("the death of either")
-                .hasMessageContaining("a third one");
+                .hasMessageContaining("the loss of either")
+                .hasMessageContaining("a third peer");
     }
 
     @Test

@@ -65,12 +65,12 @@ class LatchElectionTest extends ZooKeeperElectionTest {
         n1.handle().setACL(paths.election(), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
         TestNode n2 = start("n2");
         await().untilAsserted(() -> assertThat(n2.store.status().problem())
-                .contains("takes no part in the election")
+                .contains("cannot join the election")
                 .contains("ha.zookeeper.auth"));
         assertThat(n1.isMaster()).isTrue();
     }
 
-    /** As by a server that has lost its quorum: the connection stands, and only the clock tells. */
+    /** Simulates a server that has lost its quorum: the connection stays open, and only the lease expires. */
     @Test
     void aMasterWhoseWritesAreNotAnsweredStopsWithItsLeaseWhileItsConnectionStands() {
         try (ZooKeeperProxy way = new ZooKeeperProxy(server.getPort(), "")) {
@@ -99,7 +99,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
         }
     }
 
-    /** Null while it has none or cannot be asked. */
+    /** Returns the node's candidate znode, or null if there is none or ZooKeeper cannot be reached. */
     private String latchNodeOf(TestNode node) throws Exception {
         String candidate = node.node.id() + "/" + node.node.incarnation();
         try {

@@ -34,14 +34,13 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Loses the connection in the middle of every single write that the engine makes: the request is lost or only its answer,
- * and the session lives on or is ended meanwhile. Whichever it is, the cluster is whole again afterwards, and the mastership
- * can still change.
+ * Drops the connection during each kind of write that coordination makes. Either the request or only the response is lost, and the
+ * session either survives or expires. In every case the cluster must become stable again, and the master must still be replaceable.
  */
 @Proof
 class LostWritesTest {
 
-    /** Mostly they wait for a client that tries to connect again within a second. */
+    /** The scenarios spend most of their time waiting up to a second for a client to reconnect. */
     private static final int AT_ONCE = 12;
 
     private static final Duration BOUND = Duration.ofSeconds(120);
@@ -65,13 +64,13 @@ class LostWritesTest {
     }
 
     /**
-     * A write and its story.
+     * Describes one write and the scenario that causes the write.
      *
-     * @param loser id of the node that makes it
-     * @param which tells it from others, by what it does
-     * @param before until the write can come
-     * @param trigger brings it about, without waiting for it
-     * @param after what must be in the end
+     * @param loser the id of the node that writes
+     * @param which identifies the write by its operations
+     * @param before sets up the cluster
+     * @param trigger causes the write, without waiting
+     * @param after checks the final state
      */
     private record Write(
             String name,
@@ -118,7 +117,7 @@ class LostWritesTest {
                 }
             }
         }
-        // A busy machine may lose some; and who stops keeps none.
+        // A busy machine may lose sessions, and a stopping node closes its session.
         tests.add(dynamicTest("most sessions that should be kept were kept", () -> {
             System.out.println(kept.get() + " sessions were kept");
             assertThat(kept.get()).isGreaterThan(writes.size());
@@ -136,9 +135,8 @@ class LostWritesTest {
             SessionCredentials session = lostSession.get(BOUND.toSeconds(), TimeUnit.SECONDS);
             long begin = System.nanoTime();
             if (expired) {
-                // A session that ends by itself outlives the lease. An early end must find the node warned; who stops
-                // holds
-                // nothing any more.
+                // A session that expires normally outlives the lease. Before ending a session early, wait until the
+                // node has detected the disconnection. A stopping node no longer holds a lease.
                 TestNode loser = scene.node(write.loser());
                 if (loser != null) {
                     await().atMost(BOUND)
@@ -161,7 +159,7 @@ class LostWritesTest {
         }
     }
 
-    // ---- the writes
+    // The writes
 
     private List<Write> ofTheLayout() {
         return new StorePaths("test")
@@ -193,7 +191,7 @@ class LostWritesTest {
                         "replace member",
                         LATCH,
                         "n2",
-                        any("create " + member), // With its deletion, while the former session lives.
+                        any("create " + member), // Includes the deletion, while the former session is alive.
                         scene -> scene.startWhole("n1", "n2"),
                         scene -> scene.node("n2").handle().getTestable().injectSessionExpiration(),
                         whole("n1", "n2")),
@@ -239,7 +237,7 @@ class LostWritesTest {
                 drained(LOWEST, "delete candidate", any("delete " + candidate)));
     }
 
-    /** A node that waits is drained, and must not stand any more: else all others wait for it. */
+    /** Drains a waiting candidate, which must then leave the queue. Otherwise the candidates behind it would be blocked. */
     private static Write drained(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
         return new Write(
                 name,
@@ -313,7 +311,7 @@ class LostWritesTest {
                         only("set " + ROOT + "/epoch"),
                         scene -> scene.startWhole("n1", "n2"),
                         scene -> {
-                            // As if it had seen more before ZooKeeper was emptied.
+                            // Simulates a node that saw a higher epoch before ZooKeeper lost its data.
                             scene.node("n2").state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
                             scene.stranger().delete(MASTER, -1);
                         },
@@ -345,7 +343,7 @@ class LostWritesTest {
                 promotion(ASSIGNED, "the note that an order is done where it alone decides", "n2", note));
     }
 
-    /** Given on the promoted node, and done in the end. */
+    /** The command is submitted on the promoted node and eventually succeeds. */
     private static Write promotion(
             TestNode.ElectionFactory strategy, String name, String loser, Predicate<List<String>> which) {
         return new Write(
@@ -376,7 +374,7 @@ class LostWritesTest {
                 deposition("withdraw the witness", any("delete " + witness)));
     }
 
-    /** The other one is missed though it lives. */
+    /** The master is suspected although it is alive. */
     private static Write deposition(String name, Predicate<List<String>> which) {
         return new Write(
                 name,
@@ -397,9 +395,9 @@ class LostWritesTest {
                 });
     }
 
-    // ---- their stories
+    // The scenarios
 
-    /** Of a node that starts alone; another follows. */
+    /** Describes a write of a node that starts alone. A second node joins afterwards. */
     private static Write atStart(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
         return new Write(name, strategy, "n1", which, scene -> {}, scene -> scene.start("n1"), scene -> {
             scene.start("n2");

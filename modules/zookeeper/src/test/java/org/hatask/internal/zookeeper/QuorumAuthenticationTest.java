@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Who reaches the ports of the embedded quorum and joins it as an observer, to be given everything that stands in it. */
+/** Tests an attacker that reaches the ports of the embedded ensemble and tries to join as an observer, to receive all data. */
 @Timeout(240)
 class QuorumAuthenticationTest {
 
@@ -68,7 +68,7 @@ class QuorumAuthenticationTest {
         return id + "@127.0.0.1:" + ports.get(first) + ":" + ports.get(first + 1) + ":" + ports.get(first + 2);
     }
 
-    /** One of them is in the middle of a change of keys. */
+    /** One peer is in the middle of a key rotation. */
     @BeforeEach
     void startQuorum() throws Exception {
         start("n1", new ServerLogin(List.of(KEY, NEXT_KEY), AUTH));
@@ -110,7 +110,7 @@ class QuorumAuthenticationTest {
         isGivenNothing(new ServerLogin(List.of(random()), AUTH));
     }
 
-    /** So the attack is one. */
+    /** Shows that the attack succeeds with a valid key. */
     @Test
     void anObserverWithTheKeyIsGivenAll() throws Exception {
         ZooKeeper observer = observe(new ServerLogin(List.of(KEY), AUTH));
@@ -125,7 +125,7 @@ class QuorumAuthenticationTest {
         AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent line) {
-                // A server that lets the stranger in all the same only warns.
+                // A server that admits the attacker anyway only logs a warning.
                 if (line.getLevel().equals(Level.ERROR) && line.getMessage().startsWith("Failed to authenticate")) {
                     refusals.countDown();
                 }

@@ -93,10 +93,11 @@ class SessionLeaseTest {
         acked(105, 110);
         at(5_000);
         assertThat(holds()).isFalse();
-        // What was sent before the pause and is seen only now moves the end, but not beyond the session.
+        // A write that was sent before the pause and acknowledged only now extends the lease, but not beyond the
+        // session.
         acked(220, 5_000);
         assertThat(holds()).isFalse();
-        // A write of now proves nothing yet, for the one before it is too old to help.
+        // A new write confirms nothing yet, because the previous write is too old to extend the lease.
         acked(5_001, 5_002);
         assertThat(holds()).isFalse();
         acked(5_102, 5_103);

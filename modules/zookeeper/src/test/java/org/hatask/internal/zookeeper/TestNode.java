@@ -8,12 +8,12 @@ import org.apache.zookeeper.ZooKeeper;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
 
-/** A node over ZooKeeper. */
+/** Runs the coordination of one node against a ZooKeeper server. */
 final class TestNode extends ElectionNode {
 
     static final Duration TICK = Duration.ofMillis(100);
 
-    /** Outlasts the halts of a busy machine, and the two seconds that a client may need to find back. */
+    /** Longer than the pauses of a busy machine, and than the two seconds that a client may need to reconnect. */
     static final Duration SESSION = Duration.ofSeconds(5);
 
     final ZooKeeperStore store;
@@ -31,7 +31,9 @@ final class TestNode extends ElectionNode {
     }
 
     /**
-     * @param operated whether the operator alone decides
+     * Creates a node.
+     *
+     * @param operated whether only an operator appoints the master
      */
     TestNode(
             Node node,
@@ -73,7 +75,7 @@ final class TestNode extends ElectionNode {
         return store.client().getZookeeperClient().getZooKeeper();
     }
 
-    /** Does it through this node's connection for reading. */
+    /** Writes through this node's session and waits for the result. */
     Code write(Op... operations) {
         ZooKeeperSession session = store.session();
         return session == null

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The records of candidates in ZooKeeper. Who of them leads is the core's, and shown in the simulator. */
+/** Tests the candidate records in ZooKeeper. The simulator tests the choice among the candidates. */
 @Timeout(120)
 class ZooKeeperCandidatesTest {
 
@@ -57,7 +57,7 @@ class ZooKeeperCandidatesTest {
     void thoseThatCouldNotBeReadOnceAreReadAgain() throws Exception {
         scene.startWhole("n1");
         ACL allButReading = new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE);
-        // A list that may be asked whether it contains null, as ZooKeeper does.
+        // ZooKeeper calls contains(null), which List.of() does not allow.
         scene.stranger().setACL(scene.paths().election(), Collections.singletonList(allButReading), -1);
         scene.start("n2");
         TestNode n2 = scene.node("n2");
@@ -70,7 +70,7 @@ class ZooKeeperCandidatesTest {
         await().until(n2::isMaster);
     }
 
-    /** ZooKeeper's client keeps every watcher that it was given and tells each of every interruption. */
+    /** ZooKeeper's client keeps every registered watcher, and notifies each one of every interruption. */
     @Test
     void interruptionsDoNotAddUp() throws Exception {
         scene.startWhole("n1", "n2");
@@ -79,7 +79,7 @@ class ZooKeeperCandidatesTest {
             reads.set(0);
             int connections = scene.way("n2").connections();
             scene.way("n2").cut();
-            // Not the state, which may be well again before anybody looks.
+            // Do not poll the state, which may recover between two polls.
             await().until(() -> scene.way("n2").connections() >= connections + 1);
             scene.whole("n1", "n2");
         }

@@ -20,7 +20,7 @@ import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an election promises over ZooKeeper, and what only there can happen to it. */
+/** Runs the election conformance tests on ZooKeeper, and adds faults that are specific to ZooKeeper. */
 abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestNode> {
 
     TestingServer server;

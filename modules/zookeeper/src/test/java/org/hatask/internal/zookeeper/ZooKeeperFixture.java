@@ -31,8 +31,8 @@ import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 
 /**
- * A cluster below a chroot of its own, each node with its own way to the server, under the eyes of an observer. What a
- * cluster looks like is asked of ZooKeeper itself, since the nodes believe in what they knew for a while.
+ * Runs a test cluster below its own chroot. Each node reaches the server through its own proxy, and a background thread checks that
+ * there are never two masters. The state of the cluster is read from ZooKeeper directly, because the nodes' views may be stale.
  */
 final class ZooKeeperFixture implements AutoCloseable {
 
@@ -40,7 +40,7 @@ final class ZooKeeperFixture implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(25);
     private static final long SAMPLE_NANOS = 5_000_000;
 
-    /** The observer is not to be the one that loses its connection. */
+    /** Long enough that the fixture's own client never loses its session. */
     private static final int EYE_SESSION_MILLIS = 60_000;
 
     private final String serverAddress;
@@ -62,8 +62,10 @@ final class ZooKeeperFixture implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param port of the server on this machine
-     * @param chroot which nobody else uses
+     * Creates a cluster without nodes.
+     *
+     * @param port the port of the server on this machine
+     * @param chroot a path that no other test uses
      */
     ZooKeeperFixture(int port, String chroot, TestNode.ElectionFactory strategy, boolean operated) throws Exception {
         this.serverAddress = "127.0.0.1:" + port;
@@ -84,7 +86,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         return paths;
     }
 
-    /** What a stranger does with ZooKeeper. */
+    /** Returns a client that does not belong to any node. */
     ZooKeeper stranger() {
         return eye;
     }
@@ -93,13 +95,13 @@ final class ZooKeeperFixture implements AutoCloseable {
         return nodes.get(id);
     }
 
-    /** The way of this node, which need not have been started yet. */
+    /** Returns the proxy between the node and the server. The node does not have to be started yet. */
     ZooKeeperProxy way(String id) {
         return ways.computeIfAbsent(id, any -> new ZooKeeperProxy(port, chroot));
     }
 
     void start(String id) {
-        // Twice the same: a client that has tried all its servers waits for a second.
+        // List the address twice, because a client that has tried all its servers pauses for a second.
         String address = "127.0.0.1:" + way(id).port();
         TestNode node = new TestNode(
                 TestNode.node(id, 8000 + nodes.size(), true),
@@ -110,11 +112,11 @@ final class ZooKeeperFixture implements AutoCloseable {
                 operated);
         nodes.put(id, node);
         observed = List.copyOf(nodes.values());
-        node.state.addObserver(this::lookForTwoMasters); // Also in the very moment in which it becomes master.
+        node.state.addObserver(this::lookForTwoMasters); // Also check at the moment of each promotion.
         node.start();
     }
 
-    /** Starts them one after the other, so that the first is master. */
+    /** Starts the nodes one after the other, so that the first one is the master. */
     void startWhole(String... ids) {
         List<String> started = new ArrayList<>();
         for (String id : ids) {
@@ -124,7 +126,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         }
     }
 
-    /** Stops a node in order, in a thread of its own, since it waits for ZooKeeper. */
+    /** Stops a node gracefully on another thread, because the stop waits for ZooKeeper. */
     void stop(String id) {
         TestNode leaving = nodes.remove(id);
         Thread stop = new Thread(leaving::close, "stop of " + id);
@@ -132,33 +134,33 @@ final class ZooKeeperFixture implements AutoCloseable {
         stop.start();
     }
 
-    /** Gives an order at one node, without waiting for its end. */
+    /** Submits an operator command on one node, without waiting for its result. */
     void order(String via, CommandKind kind, String id) {
         order = node(via).submitAsync(kind, id, null);
     }
 
-    /** Whether the node still has this session; false, too, for a node that was stopped. */
+    /** Returns whether the node is running and still has this session. */
     boolean has(String id, long session) {
         TestNode node = nodes.get(id);
         ZooKeeperSession current = node == null ? null : node.store.session();
         return current != null && current.id() == session;
     }
 
-    /** What the last order was answered. */
+    /** Waits for the result of the last operator command. */
     OperatorAction answer() throws Exception {
         return order.get(BOUND.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** As by a deposition of a living master, whose price it is. */
+    /** Allows two masters at the same instant, which is expected when a live master is deposed. */
     void allowOverlap() {
         overlapAllowed = true;
     }
 
-    /** What a stranger does who knows the session. */
+    /** Ends a session from outside, by connecting with its id and password and closing the connection. */
     void end(ZooKeeperProxy.SessionCredentials session) throws Exception {
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
-            // It may have ended by itself meanwhile.
+            // The session may have expired in the meantime.
             await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !state.isAlive());
         } finally {
             twin.close();
@@ -171,11 +173,13 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /**
-     * @param candidates those who stand for election, where there is one
-     * @return the master as it was then; a node with a smaller id may just be about to take over
+     * Waits until the cluster has one master and exactly these members and candidates.
+     *
+     * @param candidates the expected election candidates; ignored if an operator appoints the master
+     * @return the master at that moment; a node with a smaller id may be about to take over
      */
     Master whole(Set<String> members, Set<String> candidates) {
-        AtomicReference<String> lacks = new AtomicReference<>("nothing was looked at");
+        AtomicReference<String> lacks = new AtomicReference<>("not checked yet");
         AtomicReference<Master> found = new AtomicReference<>();
         try {
             await().pollInterval(PAUSE).atMost(BOUND).until(() -> {
@@ -183,31 +187,31 @@ final class ZooKeeperFixture implements AutoCloseable {
                 return lacks.get().isEmpty();
             });
         } catch (org.awaitility.core.ConditionTimeoutException e) {
-            throw new AssertionError("not whole: " + lacks.get() + "; " + events(), e);
+            throw new AssertionError("The cluster did not become stable: " + lacks.get() + "; " + events(), e);
         }
         return found.get();
     }
 
-    /** Takes the record of the master away: somebody has to take the mastership anew. */
+    /** Deletes the master record, and waits until a node is master in a new epoch. */
     void changeMaster(Set<String> members, Set<String> candidates) throws Exception {
         long epoch = whole(members, candidates).epoch();
         try {
             eye.delete(paths.master(), -1);
         } catch (KeeperException.NoNodeException e) {
-            // It is on its way to a node with a smaller id, which takes it anew as well.
+            // A hand-over to a node with a smaller id is in progress, which also starts a new epoch.
         }
         await().atMost(BOUND).until(() -> eye.exists(paths.epoch(), false).getVersion() > epoch);
         assertThat(whole(members, candidates).epoch()).isGreaterThan(epoch);
     }
 
-    /** Empty when nothing lacks. */
+    /** Describes how the cluster differs from the expected state, or returns an empty string. */
     private String lacks(Set<String> members, Set<String> candidates, AtomicReference<Master> found) throws Exception {
         try {
-            String lack = lackingMembers(members);
-            if (lack.isEmpty()) {
-                lack = lackingMaster(members, found);
+            String mismatch = lackingMembers(members);
+            if (mismatch.isEmpty()) {
+                mismatch = lackingMaster(members, found);
             }
-            return lack.isEmpty() && !operated ? lackingCandidates(candidates) : lack;
+            return mismatch.isEmpty() && !operated ? lackingCandidates(candidates) : mismatch;
         } catch (KeeperException.NoNodeException e) {
             return "there is no " + e.getPath();
         } catch (KeeperException.ConnectionLossException e) {
@@ -303,17 +307,17 @@ final class ZooKeeperFixture implements AutoCloseable {
                 : "candidates are " + found;
     }
 
-    /** Fails when two held the mastership at the same instant, or in the same epoch, or an epoch came back. */
+    /** Fails if two nodes were master at the same instant or in the same epoch, or if an epoch decreased. */
     void nothingWasWrong() {
         assertThat(wrong.get()).as(events()).isNull();
-        Map<Long, String> told = new LinkedHashMap<>();
+        Map<Long, String> masterByEpoch = new LinkedHashMap<>();
         for (TestNode node : observed) {
             long last = 0;
             for (String event : node.events) {
                 long epoch = Long.parseLong(event.split("[ :]", 3)[1]);
                 assertThat(epoch).as(events()).isGreaterThanOrEqualTo(last);
                 last = epoch;
-                assertThat(told.computeIfAbsent(epoch, any -> node.node.id()))
+                assertThat(masterByEpoch.computeIfAbsent(epoch, any -> node.node.id()))
                         .as(events())
                         .isEqualTo(node.node.id());
             }
@@ -345,7 +349,7 @@ final class ZooKeeperFixture implements AutoCloseable {
             }
             for (int k = 0; k < all.size(); k++) {
                 long other = k == i ? 0 : all.get(k).epoch();
-                // In this order, there was an instant at which both held it.
+                // The first epoch is read again, which proves that both nodes were master at one instant.
                 if (other != 0 && one.epoch() == epoch && !overlapAllowed) {
                     wrong.compareAndSet(
                             null,
@@ -359,7 +363,7 @@ final class ZooKeeperFixture implements AutoCloseable {
     @Override
     public void close() throws Exception {
         closed = true;
-        // They need their way to end their sessions; what is lost here ends with its session.
+        // Close the proxies last, because the nodes need them to end their sessions.
         for (Thread stop : stops) {
             stop.join();
         }

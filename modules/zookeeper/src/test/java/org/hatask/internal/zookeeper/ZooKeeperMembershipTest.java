@@ -31,7 +31,7 @@ class ZooKeeperMembershipTest {
 
     private static final Duration SESSION = TestNode.SESSION;
 
-    /** Who is missing is forgotten a session after the connection is back. */
+    /** A missing member is removed one session timeout after the connection is back. */
     private static final Duration BEYOND_GRACE = SESSION.plusSeconds(1);
 
     private final StorePaths paths = new StorePaths("test");
@@ -64,7 +64,7 @@ class ZooKeeperMembershipTest {
         await().during(Duration.ofMillis(200)).until(() -> n1.memberIds().equals(List.of("n1")));
     }
 
-    /** Its own watch tells that its record is gone before the answer does. */
+    /** The watch reports the deletion of the node's record before the response arrives. */
     @Test
     void whoLeavesWaitsOnlyUntilItsRecordIsGone() {
         for (int i = 1; i <= 3; i++) {
@@ -201,7 +201,7 @@ class ZooKeeperMembershipTest {
         awaitMembers(n1, "n1", "n2");
         server.stop();
         await().until(() -> n1.store.status().state() != Coordination.Connectivity.CONNECTED);
-        n2.store.close(); // Without leaving, for nobody is there to hear of it.
+        n2.store.close(); // Skip the graceful leave, because the server is down.
         server.restart();
         awaitMembers(n1, "n1");
     }
@@ -222,7 +222,7 @@ class ZooKeeperMembershipTest {
         assertThat(seen).allMatch(ids -> ids.equals(List.of("n1", "n2")));
     }
 
-    /** The membership is not empty then, only partial, and looks like a good one. */
+    /** The member list is then partial instead of empty, and so looks valid. */
     @Test
     void whoFindsBackLaterThanOthersIsNotForgottenForIt() throws Exception {
         int port = server.getPort();
@@ -275,7 +275,7 @@ class ZooKeeperMembershipTest {
 
     private List<List<String>> recordMembers(TestNode node) {
         List<List<String>> seen = new CopyOnWriteArrayList<>();
-        // A listener might still be told of earlier changes.
+        // A listener might still receive earlier changes.
         node.state.addObserver(() -> seen.add(node.memberIds()));
         return seen;
     }

@@ -12,8 +12,8 @@ class ZooKeeperSettingsTest {
     void aSessionShorterThanThreeTicksIsRefusedWithTheCure() {
         assertThatThrownBy(() -> settings("desk", Duration.ofSeconds(5), null))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("ha.zookeeper.session-timeout is 5000 ms")
-                .hasMessageContaining("6000 ms")
+                .hasMessageContaining("ha.zookeeper.session-timeout is 5s")
+                .hasMessageContaining("which is 6s")
                 .hasMessageContaining("ha.zookeeper.tick-time");
         assertThatThrownBy(() -> settings("a/b", Duration.ofSeconds(6), null)).hasMessageContaining("ha.cluster");
         assertThatThrownBy(() -> settings("a", Duration.ofSeconds(6), "x")).hasMessageContaining("user:password");

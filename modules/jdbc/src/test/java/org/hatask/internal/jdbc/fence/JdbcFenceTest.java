@@ -102,7 +102,7 @@ class JdbcFenceTest {
     void inAClusterNobodyPassesOutsideOfATask() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> transaction.execute(status -> fence.pass()))
-                .withMessageContaining("No HA task");
+                .withMessageContaining("does not execute a task");
     }
 
     @Test

@@ -20,9 +20,9 @@ import org.hatask.internal.zookeeper.MultiResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked over one handle of ZooKeeper. Past Curator, which would repeat writes whose answer got lost. Answers and
- * events reach {@code thread} in the order in which the server sent them; each request is answered once, if only by the loss
- * of the connection.
+ * Sends asynchronous requests over one ZooKeeper handle. Requests bypass Curator, because Curator would repeat a write whose response
+ * was lost. Callbacks run on {@code thread}, in the order in which the server sent the responses. Each callback runs once, with a
+ * connection error if no response arrives.
  */
 record AsyncZooKeeper(ZooKeeper handle, Executor thread) {
 
@@ -63,14 +63,14 @@ record AsyncZooKeeper(ZooKeeper handle, Executor thread) {
         handle.getChildren(path, false, callback, null);
     }
 
-    /** From now on tells of everything below. */
+    /** Adds a persistent watch for the path and all its descendants. */
     void watchAll(String path, Watcher watcher, Consumer<Code> then) {
         VoidCallback callback = (rc, requested, context) -> thread.execute(() -> then.accept(Code.get(rc)));
         handle.addWatch(path, watcher, AddWatchMode.PERSISTENT_RECURSIVE, callback, null);
     }
 
     void unwatch(String path, Watcher watcher) {
-        VoidCallback nobodyAsks = (rc, requested, context) -> {};
-        handle.removeWatches(path, watcher, WatcherType.Any, true, nobodyAsks, null);
+        VoidCallback ignoreResult = (rc, requested, context) -> {};
+        handle.removeWatches(path, watcher, WatcherType.Any, true, ignoreResult, null);
     }
 }

@@ -37,23 +37,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the mirror true: reads everything after each connection, and what changes as one recursive watch tells. The thread
- * {@code ha-task-store} owns everything here and alone writes to the mirror. Answers and events reach it in the order in which
- * the server sent them, so that the last word is always the newest; what this node writes is put into the mirror before its
- * caller is told.
+ * Keeps the {@link TaskCache} in sync with ZooKeeper. Loads all data after each connect, and then applies the changes that one
+ * recursive watch reports.
+ *
+ * <p>The thread {@code ha-task-store} owns the state and is the only writer of the cache. Responses and events reach that thread in
+ * the order in which the server sent them, so older data never overwrites newer data. A write of this node is applied to the cache
+ * before its future completes.
  */
 final class CacheSynchronizer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(CacheSynchronizer.class);
 
-    /** For a worker that does not say how long its lease is. */
+    /** The lease length to assume if a worker's znode has no valid length. */
     private static final Duration UNKNOWN_LEASE = Duration.ofMinutes(1);
 
     private static final Duration NOTIFICATION_DELAY = ClaimTurns.MAX_DELAY.dividedBy(3);
 
     private static final byte[] EMPTY = new byte[0];
 
-    /** Which wrote what may not be looked at. */
+    /** Replaces the transaction id of a znode whose ACL forbids reading. */
     private static final long UNKNOWN_TRANSACTION = -1;
 
     private final ZooKeeperAccess access;
@@ -72,26 +74,26 @@ final class CacheSynchronizer implements AutoCloseable {
     });
 
     private final Object stateLock = new Object();
-    /** Written by the thread, under {@link #stateLock}. */
+    /** Written by the store's thread, and by {@link #close}. Guarded by {@link #stateLock}. */
     private SyncState phase = SyncState.UNSYNCED;
-    /** Why it is not true; under {@link #stateLock}. */
-    private String problem = "there is no connection yet";
+    /** The reason why the cache is not synced. Guarded by {@link #stateLock}. */
+    private String problem = "there is no connection to ZooKeeper yet";
 
-    /** The present handle; null before the first. Written by the thread. */
+    /** The current handle; null before the first connect. Written by the store's thread. */
     private volatile @Nullable AsyncZooKeeper requests;
 
-    // All below belongs to the thread.
+    // The store's thread owns the following fields.
     private @Nullable Watcher watcher;
-    /** Counts the readings of everything, so that an older one ends when a newer one has begun. */
+    /** Numbers the full loads, so that an older load stops when a newer one has started. */
     private int loadNumber;
-    /** Tasks that are being read, with those who asked for it once more meanwhile. */
+    /** The ids of the tasks that are being read, each with the callbacks that requested another read in the meantime. */
     private final Map<String, List<Consumer<Code>>> pendingRefreshes = new HashMap<>();
 
     private enum SyncState {
-        /** No connection, or it is of no use. */
+        /** There is no usable connection, or the last load has failed. */
         UNSYNCED,
         LOADING,
-        /** The mirror follows. */
+        /** The cache is loaded, and the watch keeps the cache up to date. */
         SYNCED,
         CLOSED
     }
@@ -122,12 +124,12 @@ final class CacheSynchronizer implements AutoCloseable {
         listeners.add(listener);
     }
 
-    // For callers, on any thread
+    // Methods for any thread
 
     /**
-     * Waits until the mirror is true.
+     * Waits until the cache is synced, the deadline has passed or the store is closed.
      *
-     * @return null when it is, else why it is not
+     * @return null if the cache is synced, and otherwise the reason
      */
     @Nullable
     String awaitSynced(long deadlineNanos) throws InterruptedException {
@@ -139,7 +141,7 @@ final class CacheSynchronizer implements AutoCloseable {
                     return problem;
                 }
                 if (phase == SyncState.UNSYNCED && !tried) {
-                    tried = true; // It may have been refused for a reason that is gone.
+                    tried = true; // The cause of the last failed load may have been fixed.
                     execute(this::onConnected);
                 }
                 stateLock.wait(Math.max(1, left / 1_000_000));
@@ -149,57 +151,57 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     /**
-     * Writes, once.
+     * Sends a transaction once, without retries.
      *
-     * @param applied puts what was written into the mirror; on the thread
-     * @return completes with what became of it
+     * @param applied updates the cache after a successful write; runs on the store's thread
+     * @return a future for the result
      */
     CompletableFuture<MultiResult> write(List<Op> operations, Runnable applied) {
-        AsyncZooKeeper via = requests;
+        AsyncZooKeeper client = requests;
         long now = System.nanoTime();
-        if (via == null) {
+        if (client == null) {
             return CompletableFuture.completedFuture(new MultiResult(Code.CONNECTIONLOSS, List.of(), now, now));
         }
-        CompletableFuture<MultiResult> answer = new CompletableFuture<>();
-        via.write(operations, written -> {
+        CompletableFuture<MultiResult> future = new CompletableFuture<>();
+        client.write(operations, written -> {
             if (written.isOk()) {
                 sampleClock(written);
-                if (via == requests) {
+                if (client == requests) {
                     applied.run();
                     notifyListeners();
                 }
             }
-            answer.complete(written);
+            future.complete(written);
         });
-        return answer;
+        return future;
     }
 
-    /** Reads the task anew, if it has changed; completes when the mirror has it. */
+    /** Reloads a task if the task has changed. Completes when the cache is updated. */
     CompletableFuture<Code> fetch(String id) {
-        CompletableFuture<Code> answer = new CompletableFuture<>();
-        execute(() -> refresh(id, answer::complete));
-        return answer;
+        CompletableFuture<Code> future = new CompletableFuture<>();
+        execute(() -> refresh(id, future::complete));
+        return future;
     }
 
     /**
-     * Reads the lease of a worker anew.
+     * Reloads the lease of a worker.
      *
-     * @return completes with its version, or null when there is none or it cannot be read
+     * @return a future for the version of the worker's znode, or for null if the znode is missing or cannot be read
      */
     CompletableFuture<@Nullable Integer> fetchLease(String worker) {
-        CompletableFuture<@Nullable Integer> answer = new CompletableFuture<>();
-        execute(() -> readLease(worker, stat -> answer.complete(stat == null ? null : stat.getVersion())));
-        return answer;
+        CompletableFuture<@Nullable Integer> future = new CompletableFuture<>();
+        execute(() -> readLease(worker, stat -> future.complete(stat == null ? null : stat.getVersion())));
+        return future;
     }
 
-    /** Reads anew which tasks are paused; completes when the mirror has it. */
+    /** Reloads the paused task names. Completes when the cache is updated. */
     CompletableFuture<Code> fetchPaused() {
-        CompletableFuture<Code> answer = new CompletableFuture<>();
-        execute(() -> readPaused(answer::complete));
-        return answer;
+        CompletableFuture<Code> future = new CompletableFuture<>();
+        execute(() -> readPaused(future::complete));
+        return future;
     }
 
-    /** Tells in a moment, when it may be this node's turn to take a task. Of several who ask meanwhile one counts. */
+    /** Notifies the listeners after a short delay, when this node may be allowed to claim a task. Concurrent requests are merged. */
     void notifyListenersSoon() {
         if (notificationScheduled.compareAndSet(false, true)) {
             schedule(NOTIFICATION_DELAY, () -> {
@@ -209,27 +211,27 @@ final class CacheSynchronizer implements AutoCloseable {
         }
     }
 
-    /** Reads the content of a node; completes with null when there is none. */
+    /** Reads the content of a znode as text. Completes with null if the znode is missing or the read fails. */
     CompletableFuture<@Nullable String> fetchText(String path) {
-        CompletableFuture<@Nullable String> answer = new CompletableFuture<>();
-        AsyncZooKeeper via = requests;
-        if (via == null) {
-            answer.complete(null);
+        CompletableFuture<@Nullable String> future = new CompletableFuture<>();
+        AsyncZooKeeper client = requests;
+        if (client == null) {
+            future.complete(null);
         } else {
-            via.read(
+            client.read(
                     path,
                     (code, data, stat) ->
-                            answer.complete(data == null ? null : new String(data, StandardCharsets.UTF_8)));
+                            future.complete(data == null ? null : new String(data, StandardCharsets.UTF_8)));
         }
-        return answer;
+        return future;
     }
 
-    /** Something of the layout is missing: makes it anew and reads everything. */
+    /** Recreates missing structural znodes and reloads all data. */
     void repair() {
-        execute(() -> markUnsynced("its layout was incomplete", true));
+        execute(() -> markUnsynced("structural znodes were missing", true));
     }
 
-    // Connections, on the thread from here on
+    // Connection handling. From here on, the work runs on the store's thread.
 
     private void connectionChanged(ConnectionState state) {
         if (state == ConnectionState.CONNECTED || state == ConnectionState.RECONNECTED) {
@@ -239,7 +241,7 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private void onConnected() {
         if (!access.client().getZookeeperClient().isConnected()) {
-            return; // It tells again.
+            return; // Curator reports the next connect.
         }
         AsyncZooKeeper current = requests;
         try {
@@ -252,15 +254,15 @@ final class CacheSynchronizer implements AutoCloseable {
                 return;
             }
         } catch (Exception e) {
-            log.debug("the connection was lost as soon as it was made", e);
+            log.debug("The task store's connection to ZooKeeper was lost immediately after connecting", e);
             return;
         }
         readAll(current);
     }
 
-    private Watcher newWatcher(AsyncZooKeeper via) {
+    private Watcher newWatcher(AsyncZooKeeper client) {
         return event -> execute(() -> {
-            if (via == requests) {
+            if (client == requests) {
                 onWatchEvent(event);
             }
         });
@@ -268,7 +270,7 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private void onWatchEvent(WatchedEvent event) {
         if (event.getType() == EventType.None) {
-            // In order with everything else on this connection, unlike what Curator tells.
+            // Unlike Curator's state changes, these events are ordered with the responses on this connection.
             if (event.getState() == KeeperState.SyncConnected) {
                 onConnected();
             } else {
@@ -279,9 +281,9 @@ final class CacheSynchronizer implements AutoCloseable {
         onZnodeChanged(layout.classify(event.getPath()), event.getType());
     }
 
-    private void markUnsynced(String why, boolean readAgain) {
+    private void markUnsynced(String reason, boolean readAgain) {
         loadNumber++;
-        transitionTo(SyncState.UNSYNCED, why);
+        transitionTo(SyncState.UNSYNCED, reason);
         if (readAgain) {
             onConnected();
         }
@@ -293,24 +295,24 @@ final class CacheSynchronizer implements AutoCloseable {
         }
     }
 
-    private void transitionTo(SyncState next, String why) {
+    private void transitionTo(SyncState next, String reason) {
         synchronized (stateLock) {
             if (phase != SyncState.CLOSED) {
                 phase = next;
-                problem = why;
+                problem = reason;
                 stateLock.notifyAll();
             }
         }
     }
 
-    // Reading everything
+    // Full load
 
-    private void readAll(AsyncZooKeeper via) {
-        transitionTo(SyncState.LOADING, "the tasks are still being read");
-        FullLoad round = new FullLoad(via, ++loadNumber);
+    private void readAll(AsyncZooKeeper client) {
+        transitionTo(SyncState.LOADING, "the tasks are still being loaded");
+        FullLoad load = new FullLoad(client, ++loadNumber);
         restartReads();
-        round.ensureLayout(() -> round.watch(
-                () -> round.loadTime(() -> round.loadWorkers(() -> round.loadPaused(() -> round.loadBucket(0))))));
+        load.ensureLayout(() -> load.watch(
+                () -> load.loadTime(() -> load.loadWorkers(() -> load.loadPaused(() -> load.loadBucket(0))))));
     }
 
     /** Restarts the open reads. A read that lost its answer would block all later reads of its task. */
@@ -323,52 +325,54 @@ final class CacheSynchronizer implements AutoCloseable {
     private Watcher watcher() {
         Watcher current = watcher;
         if (current == null) {
-            throw new IllegalStateException("there is a watcher with every handle");
+            throw new IllegalStateException("The ZooKeeper handle has no watcher");
         }
         return current;
     }
 
-    /** One reading of everything. Ends without a trace when the next has begun; a failure ends it, too. */
+    /** Loads all data once, step by step. Stops at the first failure, and stops silently when a newer load has started. */
     private final class FullLoad {
 
-        private final AsyncZooKeeper via;
+        private final AsyncZooKeeper client;
         private final int number;
 
-        FullLoad(AsyncZooKeeper via, int number) {
-            this.via = via;
+        FullLoad(AsyncZooKeeper client, int number) {
+            this.client = client;
             this.number = number;
         }
 
         private boolean isSuperseded() {
-            return number != loadNumber || via != requests;
+            return number != loadNumber || client != requests;
         }
 
-        /** Goes on when the answer is good. */
-        private void check(String what, Code code, Runnable next) {
+        /** Runs the next step if the request has succeeded, and otherwise fails the load. */
+        private void check(String action, Code code, Runnable next) {
             if (isSuperseded()) {
                 return;
             }
             if (code == Code.OK) {
                 next.run();
             } else {
-                fail(what, code);
+                fail(action, code);
             }
         }
 
-        private void fail(String what, Code code) {
-            String why = "could not " + what + ": " + code
+        private void fail(String action, Code code) {
+            String reason = "could not " + action + ": " + code
                     + (code == Code.NOAUTH || code == Code.INVALIDACL || code == Code.AUTHFAILED
-                            ? "; check ha.zookeeper.auth against the ACLs of the existing nodes"
+                            ? "; check ha.zookeeper.auth against the ACLs of the existing znodes"
                             : "");
             if (code == Code.CONNECTIONLOSS || code == Code.SESSIONEXPIRED) {
-                log.debug("reading the tasks in ZooKeeper was interrupted: {}", why);
+                log.debug("Loading the tasks from ZooKeeper was interrupted: {}", reason);
             } else {
-                log.warn("the tasks in ZooKeeper cannot be read: {}", why);
+                log.warn(
+                        "Loading the tasks from ZooKeeper failed: {}. The task store is unavailable until a load succeeds",
+                        reason);
             }
-            markUnsynced(why, false);
+            markUnsynced(reason, false);
         }
 
-        /** Runs it when it was called so often. */
+        /** Returns a callback that runs {@code then} after the given number of calls. */
         private Runnable countdown(int from, Runnable then) {
             int[] left = {from};
             return () -> {
@@ -379,9 +383,9 @@ final class CacheSynchronizer implements AutoCloseable {
         }
 
         void ensureLayout(Runnable then) {
-            via.children(
+            client.children(
                     layout.tasks(),
-                    (tasksCode, tasks, stat) -> via.children(layout.keys(), (keysCode, keys, keysStat) -> {
+                    (tasksCode, tasks, stat) -> client.children(layout.keys(), (keysCode, keys, keysStat) -> {
                         if (isSuperseded()) {
                             return;
                         }
@@ -409,30 +413,30 @@ final class CacheSynchronizer implements AutoCloseable {
             Runnable created = countdown(paths.size(), then);
             for (int i = 0; i < paths.size(); i++) {
                 String path = paths.get(i);
-                boolean mayBeAnothers = i < parents;
-                via.write(List.of(Op.create(path, EMPTY, access.acl(path), CreateMode.PERSISTENT)), written -> {
-                    boolean there = written.isOk()
+                boolean mayBelongToOthers = i < parents;
+                client.write(List.of(Op.create(path, EMPTY, access.acl(path), CreateMode.PERSISTENT)), written -> {
+                    boolean exists = written.isOk()
                             || written.code() == Code.NODEEXISTS
-                            // Without the right to create, ZooKeeper does not say that it is there already.
-                            || mayBeAnothers && written.code() == Code.NOAUTH;
-                    check("create " + path, there ? Code.OK : written.code(), created);
+                            // Without the CREATE permission, ZooKeeper returns NOAUTH even if the znode exists.
+                            || mayBelongToOthers && written.code() == Code.NOAUTH;
+                    check("create " + path, exists ? Code.OK : written.code(), created);
                 });
             }
         }
 
         void watch(Runnable then) {
-            via.watchAll(layout.tasks(), watcher(), code -> check("watch " + layout.tasks(), code, then));
+            client.watchAll(layout.tasks(), watcher(), code -> check("watch " + layout.tasks(), code, then));
         }
 
         void loadTime(Runnable then) {
-            via.write(List.of(Op.setData(layout.clock(), EMPTY, -1)), written -> {
+            client.write(List.of(Op.setData(layout.clock(), EMPTY, -1)), written -> {
                 sampleClock(written);
                 check("write to " + layout.clock(), written.code(), then);
             });
         }
 
         void loadWorkers(Runnable then) {
-            via.children(
+            client.children(
                     layout.workers(),
                     (code, names, stat) -> check("read " + layout.workers(), code, () -> {
                         cache.setWorkers(names, nanoTime.getAsLong());
@@ -446,7 +450,7 @@ final class CacheSynchronizer implements AutoCloseable {
             readPaused(code -> check("read " + layout.paused(), code, then));
         }
 
-        /** One after the other, so that never too much is under way. */
+        /** Loads the buckets one at a time, which limits the number of pending requests. */
         void loadBucket(int index) {
             if (index == ZnodeLayout.buckets().size()) {
                 transitionTo(SyncState.SYNCED, "");
@@ -455,7 +459,7 @@ final class CacheSynchronizer implements AutoCloseable {
             }
             String bucket = ZnodeLayout.buckets().get(index);
             String path = layout.bucketPath(bucket);
-            via.children(
+            client.children(
                     path,
                     (code, names, stat) -> check("read " + path, code, () -> {
                         cache.retain(bucket, names);
@@ -463,55 +467,55 @@ final class CacheSynchronizer implements AutoCloseable {
                                 .filter(name -> ZnodeLayout.bucketOf(name).equals(bucket))
                                 .toList();
                         Runnable read = countdown(ids.size() + 1, () -> loadBucket(index + 1));
-                        ids.forEach(id -> refresh(id, answered -> check("read " + layout.task(id), answered, read)));
+                        ids.forEach(id -> refresh(id, result -> check("read " + layout.task(id), result, read)));
                         read.run();
                     }));
         }
     }
 
-    // Following what changes
+    // Incremental updates
 
-    private void onZnodeChanged(ZnodeLayout.ZnodeKind place, EventType how) {
-        boolean deleted = how == EventType.NodeDeleted;
-        if (place instanceof ZnodeLayout.ZnodeKind.TaskZnode task) {
+    private void onZnodeChanged(ZnodeLayout.ZnodeKind kind, EventType eventType) {
+        boolean deleted = eventType == EventType.NodeDeleted;
+        if (kind instanceof ZnodeLayout.ZnodeKind.TaskZnode task) {
             if (deleted) {
                 cache.remove(task.id());
                 notifyListeners();
             } else {
                 refresh(task.id(), code -> {});
             }
-        } else if (place instanceof ZnodeLayout.ZnodeKind.WorkerZnode worker) {
-            workerChanged(worker.worker(), how);
-        } else if (place instanceof ZnodeLayout.ZnodeKind.PauseZnode) {
+        } else if (kind instanceof ZnodeLayout.ZnodeKind.WorkerZnode worker) {
+            workerChanged(worker.worker(), eventType);
+        } else if (kind instanceof ZnodeLayout.ZnodeKind.PauseZnode) {
             readPaused(code -> notifyListeners());
-        } else if (place instanceof ZnodeLayout.ZnodeKind.Structural && deleted) {
-            // Made anew when next somebody needs it: made at once, it would come in the way of whoever is still
-            // deleting.
+        } else if (kind instanceof ZnodeLayout.ZnodeKind.Structural && deleted) {
+            // The next operation recreates the layout. Recreating it now would break a recursive delete that is still
+            // running.
             markUnsynced("parts of " + layout.tasks() + " were deleted", false);
         }
     }
 
-    /** A renewal alone costs no further request. */
-    private void workerChanged(String worker, EventType how) {
-        if (how == EventType.NodeDeleted) {
+    /** Applies a change of a worker's znode. A lease renewal needs no additional read. */
+    private void workerChanged(String worker, EventType eventType) {
+        if (eventType == EventType.NodeDeleted) {
             cache.removeWorker(worker);
             notifyListeners();
             return;
         }
         cache.recordRenewal(worker, nanoTime.getAsLong());
-        if (how == EventType.NodeCreated) {
+        if (eventType == EventType.NodeCreated) {
             readLease(worker, stat -> notifyListeners());
         }
     }
 
     private void readPaused(Consumer<Code> then) {
-        AsyncZooKeeper via = requests;
-        if (via == null) {
+        AsyncZooKeeper client = requests;
+        if (client == null) {
             then.accept(Code.CONNECTIONLOSS);
             return;
         }
-        via.children(layout.paused(), (code, names, stat) -> {
-            if (via == requests && stat != null) {
+        client.children(layout.paused(), (code, names, stat) -> {
+            if (client == requests && stat != null) {
                 cache.setPaused(
                         names.stream()
                                 .map(ZnodeLayout::decode)
@@ -524,13 +528,13 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void readLease(String worker, Consumer<@Nullable Stat> then) {
-        AsyncZooKeeper via = requests;
-        if (via == null) {
+        AsyncZooKeeper client = requests;
+        if (client == null) {
             then.accept(null);
             return;
         }
-        via.read(layout.worker(worker), (code, data, stat) -> {
-            if (via == requests && code == Code.OK && data != null) {
+        client.read(layout.worker(worker), (code, data, stat) -> {
+            if (client == requests && code == Code.OK && data != null) {
                 cache.setLease(worker, parseLease(data));
             }
             then.accept(code == Code.OK ? stat : null);
@@ -546,7 +550,7 @@ final class CacheSynchronizer implements AutoCloseable {
         return text.matches("\\d{1,12}") ? Duration.ofMillis(Long.parseLong(text)) : UNKNOWN_LEASE;
     }
 
-    /** Reads the task if it has changed. Who asks while it is being read has it read once more, with all others who do. */
+    /** Reads a task if the task has changed. All requests that arrive during the read share one further read afterwards. */
     private void refresh(String id, Consumer<Code> then) {
         List<Consumer<Code>> again = pendingRefreshes.get(id);
         if (again != null) {
@@ -554,14 +558,14 @@ final class CacheSynchronizer implements AutoCloseable {
             return;
         }
         pendingRefreshes.put(id, new ArrayList<>());
-        AsyncZooKeeper via = requests;
-        if (via == null) {
+        AsyncZooKeeper client = requests;
+        if (client == null) {
             finishRefresh(id, Code.CONNECTIONLOSS, then);
             return;
         }
-        // Not read before its size is known: an answer that the client holds for too large ends the connection.
-        via.exists(layout.task(id), (code, stat) -> {
-            if (via != requests) {
+        // Check the size first, because the client closes the connection if a response exceeds its size limit.
+        client.exists(layout.task(id), (code, stat) -> {
+            if (client != requests) {
                 finishRefresh(id, Code.CONNECTIONLOSS, then);
             } else if (code == Code.NONODE) {
                 cache.remove(id);
@@ -574,20 +578,23 @@ final class CacheSynchronizer implements AutoCloseable {
                 quarantine(id, stat.getMzxid(), "it is too large (" + stat.getDataLength() + " bytes)");
                 finishRefresh(id, Code.OK, then);
             } else {
-                read(via, id, then);
+                read(client, id, then);
             }
         });
     }
 
-    /** Some servers say so when they are asked whether it is there, others only when its content is asked for. */
+    /**
+     * Quarantines a znode whose ACL forbids reading. Some server versions report this for {@code exists}, others only for {@code
+     * getData}.
+     */
     private void quarantineUnreadable(String id, Consumer<Code> then) {
         quarantine(id, UNKNOWN_TRANSACTION, "its ACL does not let this node read it");
         finishRefresh(id, Code.OK, then);
     }
 
-    private void read(AsyncZooKeeper via, String id, Consumer<Code> then) {
-        via.read(layout.task(id), (code, data, stat) -> {
-            if (via != requests) {
+    private void read(AsyncZooKeeper client, String id, Consumer<Code> then) {
+        client.read(layout.task(id), (code, data, stat) -> {
+            if (client != requests) {
                 finishRefresh(id, Code.CONNECTIONLOSS, then);
                 return;
             }
@@ -611,12 +618,15 @@ final class CacheSynchronizer implements AutoCloseable {
                         () -> quarantine(
                                 id,
                                 stat.getMzxid(),
-                                "neither ha.security.key nor one of ha.security.accepted-keys opens it"));
+                                "neither ha.security.key nor any of ha.security.accepted-keys decrypts it"));
     }
 
-    private void quarantine(String id, long writtenBy, String why) {
-        if (cache.quarantine(id, writtenBy)) {
-            log.warn("leaving {} in ZooKeeper aside: {}. Mend that, or delete it", OneLine.of(layout.task(id)), why);
+    private void quarantine(String id, long zxid, String reason) {
+        if (cache.quarantine(id, zxid)) {
+            log.warn(
+                    "Quarantined the task record {} in ZooKeeper, because {}. The task does not run. Fix the cause or delete the znode",
+                    OneLine.of(layout.task(id)),
+                    reason);
         }
     }
 
@@ -656,13 +666,13 @@ final class CacheSynchronizer implements AutoCloseable {
                         } catch (RuntimeException | Error e) {
                             HeapGuard.awaitAvailable();
                             markUnsynced("an unexpected error: " + e, false);
-                            log.error("unexpected error in the task store; reading everything anew", e);
+                            log.error("Unexpected error in the ZooKeeper task store. All tasks will be reloaded", e);
                         }
                     },
                     delay.toNanos(),
                     TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException closed) {
-            log.trace("dropped after close");
+            log.trace("Dropped a callback, because the task store is closed");
         }
     }
 

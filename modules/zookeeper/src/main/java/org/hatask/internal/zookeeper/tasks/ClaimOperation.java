@@ -12,18 +12,19 @@ import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Gives tasks to one worker, in one transaction. That is done only if the worker is registered, nothing was paused of which this node has
- * not heard, and nobody else has changed any of the tasks. Since workers come in {@linkplain ClaimTurns#earliestClaimTime turns} that is seldom; then
- * this node soon knows what the other one took, and chooses anew. Belongs to its caller.
+ * Claims due tasks for one worker in one ZooKeeper transaction. The transaction succeeds only if the worker is registered, no task
+ * name was paused since the cache was updated, and no other node has changed any of the tasks. Conflicts are rare, because workers
+ * claim a task at {@linkplain ClaimTurns#earliestClaimTime staggered times}. After a conflict, this class refreshes the cache and
+ * chooses again. Used only by the calling thread.
  */
 final class ClaimOperation {
 
     private static final int TRIES = 5;
 
-    /** Of so many that are due it looks whose turn it is. */
+    /** The maximum number of due tasks that one claim considers. */
     private static final int MAX_CANDIDATES = 500;
 
-    /** Half of what ZooKeeper takes at once. */
+    /** Half of ZooKeeper's maximum request size. */
     private static final int MAX_BYTES = 512 * 1024;
 
     private final ClaimRequest request;
@@ -56,12 +57,12 @@ final class ClaimOperation {
     List<TaskRecord> run() {
         for (int i = 0; i < TRIES; i++) {
             deadline.awaitSynced();
-            // Asked for before the tasks are chosen: what is paused later has another one.
+            // Read the version before choosing tasks, so that a later pause fails the transaction.
             int pausedVersion = cache.pausedVersion();
             List<Op> operations = new ArrayList<>(List.of(
                     Op.check(layout.worker(request.holder().worker()), -1), Op.check(layout.paused(), pausedVersion)));
             int checks = operations.size();
-            List<TaskRecord> given = new ArrayList<>();
+            List<TaskRecord> claimed = new ArrayList<>();
             int bytes = 0;
             for (TaskRecord task : choose()) {
                 TaskRecord changed = request.claim(task, clock.now());
@@ -71,14 +72,14 @@ final class ClaimOperation {
                     break;
                 }
                 operations.add(Op.setData(layout.task(task.id()), content, (int) (task.version() - 1)));
-                given.add(changed.withVersion(changed.version() + 1));
+                claimed.add(changed.withVersion(changed.version() + 1));
             }
-            if (given.isEmpty()) {
-                return given;
+            if (claimed.isEmpty()) {
+                return claimed;
             }
-            MultiResult written = deadline.get(synchronizer.write(operations, () -> given.forEach(cache::put)));
+            MultiResult written = deadline.get(synchronizer.write(operations, () -> claimed.forEach(cache::put)));
             if (written.isOk()) {
-                return given;
+                return claimed;
             }
             if (written.code() != Code.BADVERSION && written.code() != Code.NONODE) {
                 deadline.requireOk(written.code());
@@ -87,11 +88,12 @@ final class ClaimOperation {
             if (failed == 0) {
                 return List.of();
             }
-            // With the answer, this node has heard of all that was changed before.
+            // Responses and events arrive in order, so the cache has received all earlier change events after this
+            // read.
             deadline.get(
                     failed < checks
                             ? synchronizer.fetchPaused()
-                            : synchronizer.fetch(given.get(failed - checks).id()));
+                            : synchronizer.fetch(claimed.get(failed - checks).id()));
         }
         return List.of();
     }

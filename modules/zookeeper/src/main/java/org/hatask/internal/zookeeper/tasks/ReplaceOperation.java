@@ -10,8 +10,8 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record that is to take the place of another. It is tried until there is an answer: a second try of what was done
- * already finds its own work. Belongs to its caller, and to the store's thread while an attempt is under way.
+ * Replaces one task record if its version is unchanged. The write is repeated until a response arrives; a repeated write detects that
+ * an earlier one was applied. Owned by the calling thread, and by the store's thread during an attempt.
  */
 final class ReplaceOperation {
 
@@ -33,28 +33,28 @@ final class ReplaceOperation {
         this.cache = mirror;
     }
 
-    /** Null while that is not known. */
+    /** Returns whether the record was replaced, or null while that is unknown. */
     @Nullable
     Boolean replaced() {
         return replaced;
     }
 
-    /** Tries once. Afterwards {@link #replaced} tells, or it is to be tried again when the connection is back. */
+    /** Makes one attempt. If {@link #replaced} is still null afterwards, the caller must try again when the connection is back. */
     CompletableFuture<Void> attempt() {
         if (!ZnodeLayout.isId(changed.id())) {
             return finish(false);
         }
-        TaskRecord known = cache.get(changed.id());
-        if (known != null && known.version() == changed.version()) {
+        TaskRecord cached = cache.get(changed.id());
+        if (cached != null && cached.version() == changed.version()) {
             return write();
         }
-        // Memory may be behind, or ahead of what the caller knows.
+        // The cache may be older or newer than the caller's record.
         return synchronizer.fetch(changed.id()).thenCompose(code -> {
-            TaskRecord kept = cache.get(changed.id());
+            TaskRecord stored = cache.get(changed.id());
             if (MultiResult.isOutcomeUnknown(code)) {
                 return CompletableFuture.completedFuture(null);
             }
-            return kept != null && kept.version() == changed.version() ? write() : handleConflict(kept);
+            return stored != null && stored.version() == changed.version() ? write() : handleConflict(stored);
         });
     }
 
@@ -75,11 +75,13 @@ final class ReplaceOperation {
         boolean refused = written.code() == Code.BADVERSION || written.code() == Code.NONODE;
         if (!refused) {
             return CompletableFuture.failedFuture(new StoreUnavailableException(
-                    "ZooKeeper refused to change task " + changed + ": " + written.code()
-                            + (written.code() == Code.NOAUTH ? "; check ha.zookeeper.auth against the ACLs there" : ""),
+                    "ZooKeeper refused to update task " + changed + ": " + written.code()
+                            + (written.code() == Code.NOAUTH
+                                    ? "; check ha.zookeeper.auth against the ACLs of the znodes"
+                                    : ""),
                     null));
         }
-        // What stands there now is read, so that the caller sees it at once.
+        // Reload the record, so that the caller's next read returns the current version.
         return synchronizer
                 .fetch(changed.id())
                 .thenCompose(code -> triedBefore && MultiResult.isOutcomeUnknown(code)
@@ -87,21 +89,24 @@ final class ReplaceOperation {
                         : handleConflict(cache.get(changed.id())));
     }
 
-    /** The record has another version than the one to be replaced; that may be the work of an attempt before. */
-    private CompletableFuture<Void> handleConflict(@Nullable TaskRecord kept) {
-        if (!triedBefore || kept == null || kept.version() <= changed.version()) {
+    /**
+     * Handles a stored version that differs from the expected one. An earlier attempt of this operation may have caused the
+     * difference.
+     */
+    private CompletableFuture<Void> handleConflict(@Nullable TaskRecord stored) {
+        if (!triedBefore || stored == null || stored.version() <= changed.version()) {
             return finish(false);
         }
-        return kept.version() == changed.version() + 1
-                ? finish(kept.equals(changed.withVersion(kept.version())))
+        return stored.version() == changed.version() + 1
+                ? finish(stored.equals(changed.withVersion(stored.version())))
                 : failWithUnknownOutcome();
     }
 
     private CompletableFuture<Void> failWithUnknownOutcome() {
         return CompletableFuture.failedFuture(new StoreUnavailableException(
-                "It is not known whether task " + changed
-                        + " was changed: the connection to ZooKeeper was lost meanwhile, and others have changed it since."
-                        + " Look it up.",
+                "Task " + changed
+                        + " may or may not have been updated: the connection to ZooKeeper was lost during the write,"
+                        + " and the task has been updated again since. Check the task's current state.",
                 null));
     }
 

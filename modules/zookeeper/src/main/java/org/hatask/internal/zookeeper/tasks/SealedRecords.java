@@ -7,15 +7,17 @@ import org.hatask.internal.durable.TaskJson;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Converts records to the content of znodes: JSON, sealed for the id of the task. Write access to ZooKeeper is enough to delete a
- * record or to restore an earlier state, but not to submit a task. Thread-safe.
+ * Converts task records to and from the content of znodes: JSON that is encrypted and authenticated for the id of the task. Write
+ * access to ZooKeeper is enough to delete a record or to restore an earlier state, but not to submit a task. Thread-safe.
  */
 final class SealedRecords {
 
     private final Sealer sealer;
 
     /**
-     * @param clusterKeys the first key seals, and every key opens
+     * Creates a converter for one cluster.
+     *
+     * @param clusterKeys the first key encrypts, and every key decrypts
      * @param root the root path of the cluster
      */
     SealedRecords(List<byte[]> clusterKeys, String root) {

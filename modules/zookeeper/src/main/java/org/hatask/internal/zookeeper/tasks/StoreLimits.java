@@ -3,22 +3,22 @@ package org.hatask.internal.zookeeper.tasks;
 import java.time.Duration;
 
 /**
- * How much the store takes.
+ * Holds the limits of the ZooKeeper task store.
  *
- * @param recordBytes size of a record without its attempts
- * @param open tasks that are not final
- * @param finished final tasks; the oldest beyond are forgotten
- * @param perSecond submissions of a node in a second, on average
- * @param burst submissions of a node at once
- * @param timeout for how long ZooKeeper is waited for
+ * @param recordBytes the maximum size of a submitted record, excluding its attempts
+ * @param open the maximum number of tasks that are not in a final state
+ * @param finished the number of finished tasks to keep; the oldest ones beyond this number are deleted
+ * @param perSecond the average number of submissions per second and node
+ * @param burst the number of submissions that a node may make at once
+ * @param timeout how long an operation waits for ZooKeeper
  */
 record StoreLimits(int recordBytes, int open, int finished, int perSecond, int burst, Duration timeout) {
 
     static final StoreLimits DEFAULT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(5));
 
-    /** What a state, its times, its node, progress and the message of a failure take at the most. */
+    /** The allowance for data added after the submission: state, times, node, progress and failure message. */
     static final int ADDED_BYTES = 4 * 1024;
 
-    /** A znode that is larger than this is not read, and none is written. */
+    /** The maximum size of a znode. Larger znodes are neither read nor written. */
     static final int MAX_ZNODE_BYTES = 128 * 1024;
 }

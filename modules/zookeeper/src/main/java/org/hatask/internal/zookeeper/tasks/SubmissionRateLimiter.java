@@ -2,7 +2,7 @@ package org.hatask.internal.zookeeper.tasks;
 
 import java.util.function.LongSupplier;
 
-/** How many tasks this node may submit: so many a second on average, and so many at once. Its monitor guards everything. */
+/** Limits the submissions of this node with a token bucket. This object's monitor guards the state. */
 final class SubmissionRateLimiter {
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -21,7 +21,7 @@ final class SubmissionRateLimiter {
         this.filledNanos = nanoTime.getAsLong();
     }
 
-    /** Takes all of them or none. */
+    /** Acquires one token per task, or none if there are too few. */
     synchronized boolean tryAcquire(int tasks) {
         long now = nanoTime.getAsLong();
         tokens = Math.min(burst, tokens + (now - filledNanos) / NANOS_PER_SECOND * perSecond);

@@ -13,12 +13,13 @@ import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Brings new tasks into ZooKeeper, each together with its idempotency key, in transactions of many. A transaction is tried
- * until there is an answer: ids are new, so a second try of what was done already finds its own work. Belongs to its caller.
+ * Stores new tasks and their idempotency keys, in batches of one transaction each. A transaction is repeated until a response arrives.
+ * That is safe, because task ids are new: a repeated transaction detects that its tasks already exist. Used only by the calling
+ * thread.
  */
 final class SubmitOperation {
 
-    /** With records of the greatest size that is half of what ZooKeeper takes at once. */
+    /** With records of the maximum size, a batch is half of ZooKeeper's maximum request size. */
     private static final int TASKS_PER_TRANSACTION = 50;
 
     private final ZnodeLayout layout;
@@ -43,7 +44,7 @@ final class SubmitOperation {
         this.deadline = deadline;
     }
 
-    /** One transaction, which loses the tasks whose key turns out to be known. */
+    /** Holds the tasks of one transaction. A task is removed when its idempotency key turns out to exist. */
     private static final class SubmitBatch {
 
         final List<TaskRecord> tasks;
@@ -55,42 +56,44 @@ final class SubmitOperation {
     }
 
     /**
-     * @param tasks no two with the same key
-     * @param kept is given what is kept instead of each, by the id of the given one
+     * Stores the tasks.
+     *
+     * @param tasks the new tasks, with distinct idempotency keys
+     * @param stored receives the stored record of each task, by the id of the submitted task
      */
-    void submit(List<TaskRecord> tasks, Map<String, TaskRecord> kept) {
-        List<SubmitBatch> open = new ArrayList<>();
+    void submit(List<TaskRecord> tasks, Map<String, TaskRecord> stored) {
+        List<SubmitBatch> pending = new ArrayList<>();
         for (int from = 0; from < tasks.size(); from += TASKS_PER_TRANSACTION) {
-            open.add(new SubmitBatch(tasks.subList(from, Math.min(tasks.size(), from + TASKS_PER_TRANSACTION))));
+            pending.add(new SubmitBatch(tasks.subList(from, Math.min(tasks.size(), from + TASKS_PER_TRANSACTION))));
         }
-        while (!open.isEmpty()) {
+        while (!pending.isEmpty()) {
             deadline.awaitSynced();
-            List<CompletableFuture<MultiResult>> answers =
-                    open.stream().map(this::write).toList();
-            if (open.size() > 1) {
+            List<CompletableFuture<MultiResult>> responses =
+                    pending.stream().map(this::write).toList();
+            if (pending.size() > 1) {
                 deadline.markOutcomeUnknown();
             }
             List<SubmitBatch> again = new ArrayList<>();
-            for (int i = 0; i < answers.size(); i++) {
-                SubmitBatch part = open.get(i);
-                if (!handleResult(part, deadline.get(answers.get(i)), kept)) {
-                    again.add(part);
+            for (int i = 0; i < responses.size(); i++) {
+                SubmitBatch batch = pending.get(i);
+                if (!handleResult(batch, deadline.get(responses.get(i)), stored)) {
+                    again.add(batch);
                 }
             }
-            again.removeIf(part -> part.tasks.isEmpty());
-            open = again;
+            again.removeIf(batch -> batch.tasks.isEmpty());
+            pending = again;
         }
     }
 
-    private CompletableFuture<MultiResult> write(SubmitBatch part) {
-        List<TaskRecord> kept =
-                part.tasks.stream().map(SubmitOperation::withFirstVersion).toList();
-        return synchronizer.write(operations(part), () -> kept.forEach(cache::put));
+    private CompletableFuture<MultiResult> write(SubmitBatch batch) {
+        List<TaskRecord> stored =
+                batch.tasks.stream().map(SubmitOperation::withFirstVersion).toList();
+        return synchronizer.write(operations(batch), () -> stored.forEach(cache::put));
     }
 
-    private List<Op> operations(SubmitBatch part) {
+    private List<Op> operations(SubmitBatch batch) {
         List<Op> operations = new ArrayList<>();
-        for (TaskRecord task : part.tasks) {
+        for (TaskRecord task : batch.tasks) {
             String key = layout.key(task);
             if (key != null) {
                 byte[] id = task.id().getBytes(StandardCharsets.UTF_8);
@@ -105,13 +108,13 @@ final class SubmitOperation {
         return Op.create(path, content, access.acl(path), CreateMode.PERSISTENT);
     }
 
-    /** Whether the part is done with. */
-    private boolean handleResult(SubmitBatch part, MultiResult written, Map<String, TaskRecord> kept) {
+    /** Handles the response to one batch. Returns false if the batch must be sent again. */
+    private boolean handleResult(SubmitBatch batch, MultiResult written, Map<String, TaskRecord> stored) {
         if (written.isOk()) {
-            return finish(part, kept);
+            return finish(batch, stored);
         }
         if (written.isOutcomeUnknown()) {
-            part.triedBefore = true;
+            batch.triedBefore = true;
             deadline.markOutcomeUnknown();
             return false;
         }
@@ -123,29 +126,30 @@ final class SubmitOperation {
             deadline.requireOk(written.code());
         }
         int failed = written.failedIndex();
-        for (TaskRecord task : part.tasks) {
+        for (TaskRecord task : batch.tasks) {
             String key = layout.key(task);
             if (key != null && failed-- == 0) {
-                return handleExistingKey(part, task, key, kept);
+                return handleExistingKey(batch, task, key, stored);
             }
             if (failed-- == 0) {
-                if (part.triedBefore) {
-                    return finish(part, kept);
+                if (batch.triedBefore) {
+                    return finish(batch, stored);
                 }
-                throw deadline.rejection("Task " + task.task() + " was not recorded: there is a task with its id "
-                        + task.id() + " already. Let ids be made anew for every submission.");
+                throw deadline.rejection("Task " + task.task() + " was not stored, because a task with id " + task.id()
+                        + " already exists. Use a new id for every submission.");
             }
         }
-        throw new IllegalStateException("ZooKeeper does not say which of " + part.tasks.size() + " tasks exists");
+        throw new IllegalStateException(
+                "ZooKeeper reported NODEEXISTS without identifying one of the " + batch.tasks.size() + " tasks");
     }
 
-    private boolean handleExistingKey(SubmitBatch part, TaskRecord task, String key, Map<String, TaskRecord> kept) {
+    private boolean handleExistingKey(SubmitBatch batch, TaskRecord task, String key, Map<String, TaskRecord> stored) {
         String id = deadline.get(synchronizer.fetchText(key));
         if (task.id().equals(id)) {
-            return finish(part, kept);
+            return finish(batch, stored);
         }
         if (id == null) {
-            return false; // Forgotten in this moment, or the connection is gone.
+            return false; // The key was just deleted, or the connection was lost.
         }
         TaskRecord first = null;
         if (ZnodeLayout.isId(id)) {
@@ -158,24 +162,24 @@ final class SubmitOperation {
         if (first == null) {
             if (cache.isQuarantined(id)) {
                 throw deadline.rejection("Task " + task.task()
-                        + " was not recorded: its idempotency key was used before, and the record at "
-                        + layout.task(id) + " in ZooKeeper cannot be read. Mend or delete it.");
+                        + " was not stored: its idempotency key was used before, and the record at "
+                        + layout.task(id) + " in ZooKeeper cannot be read. Repair or delete that znode.");
             }
-            // Its task was deleted by hand: the key stands for nothing.
+            // The key's task was deleted manually, so delete the orphaned key and try again.
             deadline.get(synchronizer.write(List.of(Op.delete(key, 0)), () -> {}));
             return false;
         }
-        kept.put(task.id(), first);
-        part.tasks.remove(task);
-        return part.tasks.isEmpty();
+        stored.put(task.id(), first);
+        batch.tasks.remove(task);
+        return batch.tasks.isEmpty();
     }
 
-    private static boolean finish(SubmitBatch part, Map<String, TaskRecord> kept) {
-        part.tasks.forEach(task -> kept.put(task.id(), withFirstVersion(task)));
+    private static boolean finish(SubmitBatch batch, Map<String, TaskRecord> stored) {
+        batch.tasks.forEach(task -> stored.put(task.id(), withFirstVersion(task)));
         return true;
     }
 
-    /** A node of ZooKeeper begins with version 0, which stands for no node here. */
+    /** Returns the record with version 1. A record's version is its znode's version plus one, because 0 means "not stored". */
     private static TaskRecord withFirstVersion(TaskRecord task) {
         return task.withVersion(1);
     }

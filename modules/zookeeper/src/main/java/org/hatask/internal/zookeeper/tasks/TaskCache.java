@@ -27,8 +27,8 @@ import org.hatask.spi.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows of the store. Its monitor guards everything; {@link CacheSynchronizer} alone writes to it, in the order in
- * which ZooKeeper told.
+ * Holds this node's copy of the tasks, workers and paused names in ZooKeeper. This object's monitor guards the state. Only the thread
+ * of {@link CacheSynchronizer} writes, in the order of ZooKeeper's responses and events.
  */
 final class TaskCache {
 
@@ -46,11 +46,11 @@ final class TaskCache {
 
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final Map<TaskState, Integer> counts = new EnumMap<>(TaskState.class);
-    /** Those that are PENDING or in RETRY_WAIT. */
+    /** The tasks that are PENDING or in RETRY_WAIT. */
     private final TreeSet<TaskRecord> waiting = new TreeSet<>(LONGEST_DUE);
-    /** By the worker that holds them. */
+    /** The claimed tasks, by worker and then by id. */
     private final Map<String, Map<String, TaskRecord>> claimed = new HashMap<>();
-    /** By id, with the transaction that wrote them. */
+    /** The ids of the quarantined records, each with the ZooKeeper transaction id of its last write. */
     private final Map<String, Long> unreadable = new HashMap<>();
 
     private final Map<String, ObservedLease> workers = new TreeMap<>();
@@ -58,10 +58,10 @@ final class TaskCache {
     private int pausedVersion;
 
     /**
-     * A registered worker.
+     * Describes the lease of a registered worker.
      *
-     * @param length null until it was read
-     * @param renewedNanos when it was last heard of, by the clock of this machine
+     * @param length the length of the lease; null until the znode was read
+     * @param renewedNanos when this node last observed a renewal, on the local monotonic clock
      */
     private record ObservedLease(@Nullable Duration length, long renewedNanos) {
 
@@ -94,35 +94,35 @@ final class TaskCache {
         counts.merge(before.state(), -1, Integer::sum);
         waiting.remove(before);
         if (before.lease() != null) {
-            claimed.computeIfPresent(before.lease().worker(), (worker, its) -> {
-                its.remove(id);
-                return its.isEmpty() ? null : its;
+            claimed.computeIfPresent(before.lease().worker(), (worker, byId) -> {
+                byId.remove(id);
+                return byId.isEmpty() ? null : byId;
             });
         }
     }
 
-    /** It cannot be read. Returns whether that is new. */
-    synchronized boolean quarantine(String id, long writtenBy) {
+    /** Marks a record as unreadable. Returns false if this version of the record was already marked. */
+    synchronized boolean quarantine(String id, long zxid) {
         Long known = unreadable.get(id);
         remove(id);
-        unreadable.put(id, writtenBy);
-        return known == null || known != writtenBy;
+        unreadable.put(id, zxid);
+        return known == null || known != zxid;
     }
 
     synchronized boolean isQuarantined(String id) {
         return unreadable.containsKey(id);
     }
 
-    /** Forgets what is not among these names of the bucket. */
+    /** Removes the bucket's tasks that are not among these names. */
     synchronized void retain(String bucket, Collection<String> names) {
-        Set<String> there = new HashSet<>(names);
+        Set<String> existing = new HashSet<>(names);
         List<String> gone = Stream.concat(tasks.keySet().stream(), unreadable.keySet().stream())
-                .filter(id -> ZnodeLayout.bucketOf(id).equals(bucket) && !there.contains(id))
+                .filter(id -> ZnodeLayout.bucketOf(id).equals(bucket) && !existing.contains(id))
                 .toList();
         gone.forEach(this::remove);
     }
 
-    /** Whether it is known as it stands there. */
+    /** Returns whether the cache has the version that {@code stat} describes. */
     synchronized boolean isCurrent(String id, Stat stat) {
         TaskRecord task = tasks.get(id);
         return task != null
@@ -175,7 +175,7 @@ final class TaskCache {
                 .toList();
     }
 
-    /** The first of those that are due and not paused and that the worker wants. */
+    /** Returns the due tasks that match the request and are not paused, earliest due time first. */
     synchronized List<TaskRecord> claimable(ClaimRequest request, Instant now, int atMost) {
         return waiting.stream()
                 .takeWhile(task -> !task.dueAt().isAfter(now))
@@ -207,7 +207,7 @@ final class TaskCache {
                 .toList();
     }
 
-    /** Final ones to be forgotten: those that ended before this time, and the oldest of those that are too many. */
+    /** Returns the finished tasks to delete: those that finished before the given time, and the oldest ones that exceed the limit. */
     synchronized List<TaskRecord> prunable(Instant endedBefore, int keptAtMost, int atMost) {
         int tooMany = Math.max(0, finishedCount() - keptAtMost);
         List<TaskRecord> oldest = tasks.values().stream()
@@ -243,7 +243,7 @@ final class TaskCache {
         return task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT;
     }
 
-    /** For final tasks. A record that does not say it, which nobody of us has written, is as good as ended long ago. */
+    /** Returns the end time of a finished task. A record without an end time counts as very old. */
     private static Instant endedAt(TaskRecord task) {
         Instant ended = task.endedAt();
         return ended == null ? Instant.EPOCH : ended;
@@ -251,7 +251,7 @@ final class TaskCache {
 
     // Workers
 
-    /** These are registered, and no others. Each has its whole lease before it again, since renewals may have been missed. */
+    /** Sets the registered workers. Every lease starts again, because this node may have missed renewals. */
     synchronized void setWorkers(Collection<String> names, long nowNanos) {
         workers.keySet().retainAll(names);
         names.forEach(name -> recordRenewal(name, nowNanos));
@@ -274,7 +274,7 @@ final class TaskCache {
         return Set.copyOf(workers.keySet());
     }
 
-    /** Those whose lease has run out. */
+    /** Returns the workers whose lease has expired. */
     synchronized List<String> expiredWorkers(long nowNanos) {
         return workers.entrySet().stream()
                 .filter(entry -> entry.getValue().isOver(nowNanos))
@@ -284,7 +284,11 @@ final class TaskCache {
 
     // Paused tasks
 
-    /** @param version another one whenever a name was added */
+    /**
+     * Sets the paused task names.
+     *
+     * @param version the version of the parent znode, which changes whenever a name is added
+     */
     synchronized void setPaused(Collection<String> names, int version) {
         paused.clear();
         paused.addAll(names);

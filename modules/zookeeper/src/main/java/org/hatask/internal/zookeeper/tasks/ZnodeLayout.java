@@ -16,15 +16,15 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where what is kept below the cluster's root:
+ * Defines the paths of the task store below the cluster's root.
  *
  * <ul>
- *   <li>{@code /tasks/<bucket>/<taskId>} the record
- *   <li>{@code /tasks/workers/<worker>} a registered worker; its content is the length of its lease in milliseconds
- *   <li>{@code /tasks/paused/<name>} a task that is not given out; its parent is written with each that is added
- *   <li>{@code /tasks/clock} is written to learn the time
- *   <li>{@code /task-keys/<bucket>/<hash>} an idempotency key; its content is the id of the task. Nobody watches them, so they
- *       are kept apart.
+ *   <li>{@code /tasks/<bucket>/<taskId>} holds the record of a task.
+ *   <li>{@code /tasks/workers/<worker>} registers a worker, and holds the length of its lease in milliseconds.
+ *   <li>{@code /tasks/paused/<name>} marks a paused task name. Each pause also increments the version of the parent.
+ *   <li>{@code /tasks/clock} is written to obtain ZooKeeper's time.
+ *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of {@code
+ *       /tasks}.
  * </ul>
  */
 final class ZnodeLayout {
@@ -44,7 +44,7 @@ final class ZnodeLayout {
         this.root = root;
     }
 
-    /** Everything about tasks that is watched is below this. */
+    /** Returns the root of the watched subtree. */
     String tasks() {
         return root + "/tasks";
     }
@@ -77,7 +77,7 @@ final class ZnodeLayout {
         return bucketPath(bucketOf(id)) + "/" + id;
     }
 
-    /** Null when the task has no key. */
+    /** Returns the path of the task's idempotency key, or null if the task has no key. */
     @Nullable
     String key(TaskRecord task) {
         String key = task.key();
@@ -101,12 +101,12 @@ final class ZnodeLayout {
         return BUCKET_NAMES.get(Math.floorMod(name.hashCode(), BUCKETS));
     }
 
-    /** Whether a task could have this id. */
+    /** Returns whether the text is a valid task id. */
     static boolean isId(String text) {
         return ID.matcher(text).matches();
     }
 
-    /** Whether it can be the name of a node. */
+    /** Returns whether the text is a valid znode name. */
     static boolean isName(String text) {
         try {
             PathUtils.validatePath("/" + text);
@@ -116,7 +116,7 @@ final class ZnodeLayout {
         }
     }
 
-    /** What must exist before anything can be kept, parents first, without what is above the cluster's root. */
+    /** Returns the structural paths below the cluster's root, parents first. They must exist before a task can be stored. */
     List<String> all() {
         return Stream.of(
                         Stream.of(tasks(), keys(), workers(), paused(), clock()),
@@ -126,7 +126,7 @@ final class ZnodeLayout {
                 .toList();
     }
 
-    /** What is above the cluster's root, and that itself; parents first. */
+    /** Returns the cluster's root and its ancestors, parents first. */
     List<String> parents() {
         return IntStream.range(1, root.length() + 1)
                 .filter(end -> end == root.length() || root.charAt(end) == '/')
@@ -134,7 +134,7 @@ final class ZnodeLayout {
                 .toList();
     }
 
-    /** What a path below {@link #tasks} stands for. */
+    /** Classifies a path below {@link #tasks}. */
     ZnodeKind classify(String path) {
         String[] names =
                 path.substring(Math.min(path.length(), tasks().length() + 1)).split("/");
@@ -152,19 +152,19 @@ final class ZnodeLayout {
         };
     }
 
-    /** What a node is for. */
+    /** Identifies the purpose of a znode. */
     sealed interface ZnodeKind {
-        /** A part of the layout itself. */
+        /** A znode of the layout itself, such as a bucket. */
         record Structural() implements ZnodeKind {}
 
         record TaskZnode(String id) implements ZnodeKind {}
 
         record WorkerZnode(String worker) implements ZnodeKind {}
 
-        /** The name of a task that is paused. */
+        /** The marker of a paused task name. */
         record PauseZnode() implements ZnodeKind {}
 
-        /** Nothing that we made. */
+        /** A znode that the task store did not create. */
         record Foreign() implements ZnodeKind {}
     }
 
@@ -190,7 +190,7 @@ final class ZnodeLayout {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
             return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

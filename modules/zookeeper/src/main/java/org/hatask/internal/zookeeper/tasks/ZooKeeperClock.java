@@ -4,9 +4,9 @@ import java.time.Instant;
 import java.util.function.LongSupplier;
 
 /**
- * ZooKeeper's time, as learned from writes of one's own: the leader writes its time on each, and that is a moment between
- * sending and answer. In between this machine's monotonic clock counts on. Goes back only when ZooKeeper's clock was set back
- * by more than a second, or another server with another clock leads. Its monitor guards everything.
+ * Estimates ZooKeeper's time from this node's writes. The leader stamps each write at a moment between the request and the response.
+ * Between writes, the estimate advances with the local monotonic clock. The estimate moves backwards only if ZooKeeper's time has
+ * moved back by more than a second, for example after a change of leader. This object's monitor guards the state.
  */
 final class ZooKeeperClock {
 
@@ -23,12 +23,14 @@ final class ZooKeeperClock {
     }
 
     /**
-     * @param writtenMillis the time on the write
+     * Adjusts the estimate with the timestamp of a write.
+     *
+     * @param writtenMillis the modification time that ZooKeeper has recorded
      * @param sentNanos when the write was sent, on the monotonic clock
-     * @param answeredNanos when its answer was seen
+     * @param answeredNanos when the response was received, on the same clock
      */
     synchronized void sample(long writtenMillis, long sentNanos, long answeredNanos) {
-        // The leader's clock at the answer is between these two; what is believed stays if it may be true.
+        // The true offset is between these bounds. Keep the current estimate if it is within them.
         long atLeast = writtenMillis - millis(answeredNanos);
         long atMost = writtenMillis + 1 - millis(sentNanos);
         millisAtZero = known ? Math.max(atLeast, Math.min(atMost, millisAtZero)) : atLeast;
@@ -40,7 +42,7 @@ final class ZooKeeperClock {
         return known;
     }
 
-    /** For how long nothing was learned; only when it is known. */
+    /** Returns the time since the last sample. Valid only if {@link #isKnown}. */
     synchronized long ageNanos() {
         return nanoTime.getAsLong() - sampledNanos;
     }

@@ -20,6 +20,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.spi.ClaimRequest;
@@ -35,18 +36,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps durable tasks in ZooKeeper, where the cluster is kept anyway: for small numbers, see {@code
- * docs/durable-tasks-zookeeper.md}. Reads come from memory, which one watch keeps true; every write is compared and set in
- * ZooKeeper.
+ * Stores durable tasks in the ZooKeeper ensemble that the cluster uses for coordination. Suitable for small numbers of tasks; see
+ * {@code docs/durable-tasks-zookeeper.md}. Reads use a local {@link TaskCache}, which {@link CacheSynchronizer} keeps up to date.
+ * Updates of a record are compare-and-set operations in ZooKeeper. Thread-safe.
  *
- * <p>Workers take what is due from that memory, each first what a hash says is its own, see {@link ClaimOperation}.
+ * <p>Workers choose due tasks from the cache. A hash gives each task a preferred worker, which may claim first; see {@link
+ * ClaimOperation}.
  */
 public final class ZooKeeperTaskStore implements TaskStore {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperTaskStore.class);
 
     private static final long MAX_CLOCK_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
-    private static final String USE_JDBC = "Choose ha.task-store.type=jdbc for more.";
+    private static final String USE_JDBC = "For higher limits, set ha.task-store.type=jdbc.";
 
     private final ZooKeeperAccess access;
     private final ZnodeLayout layout;
@@ -58,12 +60,20 @@ public final class ZooKeeperTaskStore implements TaskStore {
     private final TaskCache cache = new TaskCache();
     private final CacheSynchronizer synchronizer;
 
-    /** @param clusterKeys with the first one records are encrypted, with each they are read; not empty */
+    /**
+     * Creates a store and starts loading the tasks.
+     *
+     * @param clusterKeys the first key encrypts records, and every key decrypts; not empty
+     */
     public ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys) {
         this(access, clusterKeys, StoreLimits.DEFAULT, System::nanoTime);
     }
 
-    /** @param nanoTime by which leases and rates are judged */
+    /**
+     * Creates a store with custom limits, for tests.
+     *
+     * @param nanoTime the clock for leases and the submission rate
+     */
     ZooKeeperTaskStore(ZooKeeperAccess access, List<byte[]> clusterKeys, StoreLimits limits, LongSupplier nanoTime) {
         this.access = access;
         this.layout = new ZnodeLayout(access.root());
@@ -79,7 +89,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
     @Override
     public Instant now() {
         if (!clock.isKnown()) {
-            awaitSynced("ask the time");
+            awaitSynced("read the time");
         } else if (clock.ageNanos() > MAX_CLOCK_AGE_NANOS) {
             synchronizer.write(List.of(Op.setData(layout.clock(), new byte[0], -1)), () -> {});
         }
@@ -94,8 +104,8 @@ public final class ZooKeeperTaskStore implements TaskStore {
     }
 
     /**
-     * Its attempts do not count: their number is bounded, and it must always be possible to write down what became of one. Nor does,
-     * once it is submitted, what the engine adds.
+     * Checks the size without the attempts, because their number is bounded and an outcome must always be storable. A record that is
+     * already stored gets an allowance for the data that the engine adds.
      */
     @Override
     public boolean fits(TaskRecord task) {
@@ -112,7 +122,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (tasks.isEmpty()) {
             return List.of();
         }
-        OperationDeadline deadline = new OperationDeadline("record " + describe(tasks));
+        OperationDeadline deadline = new OperationDeadline("store " + describe(tasks));
         deadline.awaitSynced();
         checkLimits(tasks);
         Map<String, TaskRecord> byKey = new HashMap<>();
@@ -123,57 +133,57 @@ public final class ZooKeeperTaskStore implements TaskStore {
                 fresh.add(task);
             }
         }
-        Map<String, TaskRecord> kept = new HashMap<>();
-        new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(fresh, kept);
+        Map<String, TaskRecord> stored = new HashMap<>();
+        new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(fresh, stored);
         return tasks.stream()
                 .map(task -> {
                     String key = layout.key(task);
-                    return storedRecord(kept, key == null ? task : byKey.getOrDefault(key, task));
+                    return storedRecord(stored, key == null ? task : byKey.getOrDefault(key, task));
                 })
                 .toList();
     }
 
-    private static TaskRecord storedRecord(Map<String, TaskRecord> kept, TaskRecord task) {
-        TaskRecord record = kept.get(task.id());
+    private static TaskRecord storedRecord(Map<String, TaskRecord> stored, TaskRecord task) {
+        TaskRecord record = stored.get(task.id());
         if (record == null) {
-            throw new IllegalStateException("Task " + task + " was submitted and is not among what is kept");
+            throw new IllegalStateException("Task " + task + " is missing from the result of its submission");
         }
         return record;
     }
 
-    /** Nothing is kept when one of them cannot be. */
+    /** Rejects the whole submission if any task is too large, the store is full, or the rate limit is exceeded. */
     private void checkLimits(List<TaskRecord> tasks) {
         for (TaskRecord task : tasks) {
             if (!ZnodeLayout.isId(task.id())) {
-                throw new IllegalArgumentException("'" + task.id() + "' cannot be the id of a task");
+                throw new IllegalArgumentException("'" + task.id() + "' is not a valid task id");
             }
             if (!fits(task)) {
                 throw new TaskStoreException(
-                        "Task " + task.task() + " was not recorded: with its arguments it has " + sizeOf(task)
-                                + " bytes, and the task store in ZooKeeper takes " + limits.recordBytes()
-                                + ". Keep what is large elsewhere and submit where it is. " + USE_JDBC,
+                        "Task " + task.task() + " was not stored: its record with the arguments has " + sizeOf(task)
+                                + " bytes, and the limit of the ZooKeeper task store is " + limits.recordBytes()
+                                + ". Keep large data elsewhere and submit a reference. " + USE_JDBC,
                         null);
             }
         }
-        String what = tasks.size() == 1 ? "Task " + tasks.get(0).task() + " was" : tasks.size() + " tasks were";
+        String subject = tasks.size() == 1 ? "Task " + tasks.get(0).task() + " was" : tasks.size() + " tasks were";
         if (cache.openCount() + tasks.size() > limits.open()) {
             throw new TaskStoreException(
-                    what + " not recorded: the task store in ZooKeeper has " + cache.openCount()
-                            + " tasks that have not ended, and takes " + limits.open() + ". " + USE_JDBC,
+                    subject + " not stored: the ZooKeeper task store has " + cache.openCount()
+                            + " unfinished tasks, and its limit is " + limits.open() + ". " + USE_JDBC,
                     null);
         }
         if (cache.size() + tasks.size() > limits.open() + 2 * limits.finished()) {
             throw new TaskStoreException(
-                    what + " not recorded: the task store in ZooKeeper has " + cache.size()
-                            + " tasks, most of which have ended and wait to be forgotten. "
+                    subject + " not stored: the ZooKeeper task store has " + cache.size()
+                            + " tasks, most of which have finished but are not deleted yet. "
                             + USE_JDBC,
                     null);
         }
         if (!rate.tryAcquire(tasks.size())) {
             throw new TaskStoreException(
-                    what + " not recorded: the task store in ZooKeeper takes " + limits.perSecond()
-                            + " submissions a second from a node, and " + limits.burst()
-                            + " at once. Submit them later. " + USE_JDBC,
+                    subject + " not stored: the ZooKeeper task store accepts " + limits.perSecond()
+                            + " submissions per second from a node, in bursts of up to " + limits.burst()
+                            + ". Submit again later. " + USE_JDBC,
                     null);
         }
     }
@@ -185,7 +195,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
                 : tasks.size() + " tasks, the first " + first.task() + " " + first.id();
     }
 
-    /** From memory; those that are not there are looked for in ZooKeeper, since they may be new. */
+    /** Reads from the cache, and queries ZooKeeper for missing ids, because another node may just have submitted them. */
     @Override
     public List<TaskRecord> find(Collection<String> ids) {
         OperationDeadline deadline = new OperationDeadline("find tasks");
@@ -195,13 +205,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
                 .filter(id -> ZnodeLayout.isId(id) && cache.get(id) == null)
                 .map(synchronizer::fetch)
                 .toList();
-        for (CompletableFuture<Code> answer : fetched) {
-            deadline.requireOk(deadline.get(answer));
+        for (CompletableFuture<Code> future : fetched) {
+            deadline.requireOk(deadline.get(future));
         }
         return cache.get(wanted);
     }
 
-    /** From memory; what is not there is looked for in ZooKeeper, since it may be new. */
+    /** Reads from the cache, and queries ZooKeeper for a missing key, because another node may just have submitted the task. */
     @Override
     public Optional<TaskRecord> find(String task, String key) {
         OperationDeadline deadline = new OperationDeadline("find a task by its idempotency key");
@@ -212,12 +222,12 @@ public final class ZooKeeperTaskStore implements TaskStore {
         }
         String id = deadline.get(synchronizer.fetchText(layout.key(task, key)));
         if (id != null) {
-            // The znode of a key is not authenticated, so it may point to another task.
+            // The znode of a key is not authenticated, so the znode may point to another task.
             return find(List.of(id)).stream()
                     .filter(found -> task.equals(found.task()) && key.equals(found.key()))
                     .findFirst();
         }
-        // There is none, or the connection got lost: when it is back, memory knows.
+        // Either the key does not exist or the connection was lost. After a resync, the cache has the answer.
         deadline.awaitSynced();
         return cache.find(task, key);
     }
@@ -229,7 +239,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (changed.isEmpty()) {
             return List.of();
         }
-        OperationDeadline deadline = new OperationDeadline("change " + describe(changed));
+        OperationDeadline deadline = new OperationDeadline("update " + describe(changed));
         List<ReplaceOperation> all = changed.stream().map(this::replacement).toList();
         List<ReplaceOperation> open = all;
         while (!open.isEmpty()) {
@@ -249,8 +259,9 @@ public final class ZooKeeperTaskStore implements TaskStore {
         byte[] sealed = records.write(changed);
         if (sealed.length > StoreLimits.MAX_ZNODE_BYTES) {
             throw new TaskStoreException(
-                    "Task " + changed + " was not changed: its record would have " + sealed.length
-                            + " bytes, and the task store in ZooKeeper takes " + StoreLimits.MAX_ZNODE_BYTES + ". "
+                    "Task " + changed + " was not updated: its record would have " + sealed.length
+                            + " bytes, and the limit of the ZooKeeper task store is " + StoreLimits.MAX_ZNODE_BYTES
+                            + ". "
                             + USE_JDBC,
                     null);
         }
@@ -262,7 +273,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
     @Override
     public void register(String worker, Duration lease) {
         if (!ZnodeLayout.isName(worker)) {
-            throw new IllegalArgumentException("'" + worker + "' cannot be the id of a worker");
+            throw new IllegalArgumentException("'" + worker + "' is not a valid worker id");
         }
         byte[] content = CacheSynchronizer.leaseAsBytes(lease);
         String path = layout.worker(worker);
@@ -308,14 +319,15 @@ public final class ZooKeeperTaskStore implements TaskStore {
         }
     }
 
-    /** A worker that was not heard of for the length of its lease, by this machine's clock, is gone. */
+    /** Removes the workers for which this node has observed no renewal for the length of their lease, by the local clock. */
     @Override
     public void expire(Instant latest) {
-        OperationDeadline deadline = new OperationDeadline("end the leases that have run out");
+        OperationDeadline deadline = new OperationDeadline("remove expired leases");
         deadline.awaitSynced();
         for (String worker : cache.expiredWorkers(nanoTime.getAsLong())) {
             Integer version = deadline.get(synchronizer.fetchLease(worker));
-            // It may be longer than was known; and whoever renews it in this moment raises its version.
+            // Check again, because the lease may have become longer. A concurrent renewal changes the version and fails
+            // the delete.
             if (version != null && cache.expiredWorkers(nanoTime.getAsLong()).contains(worker)) {
                 deadline.get(synchronizer.write(
                         List.of(Op.delete(layout.worker(worker), version)), () -> cache.removeWorker(worker)));
@@ -337,13 +349,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
     @Override
     public List<TaskRecord> abandoned(int atMost) {
-        awaitSynced("find tasks whose worker is gone");
+        awaitSynced("find abandoned tasks");
         return cache.abandoned(atMost);
     }
 
     @Override
     public List<TaskRecord> outdated(int atMost) {
-        awaitSynced("find tasks whose time to live is over");
+        awaitSynced("find expired tasks");
         return cache.outdated(now(), atMost);
     }
 
@@ -353,13 +365,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
             return List.of();
         }
         return new ClaimOperation(
-                        request,
-                        layout,
-                        records,
-                        clock,
-                        synchronizer,
-                        cache,
-                        new OperationDeadline("take tasks that are due"))
+                        request, layout, records, clock, synchronizer, cache, new OperationDeadline("claim due tasks"))
                 .run();
     }
 
@@ -375,7 +381,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         OperationDeadline deadline = new OperationDeadline("pause task " + task);
         String path = layout.pausedTask(task);
         Op create = Op.create(path, new byte[0], access.acl(path), CreateMode.PERSISTENT);
-        // Who has not heard of it knows another version, and takes nothing.
+        // Changing the parent's version fails the claims of nodes whose cache does not have this pause yet.
         Code code = deadline.write(List.of(create, Op.setData(layout.paused(), new byte[0], -1)), () -> {});
         if (code != Code.NODEEXISTS) {
             deadline.requireOk(code);
@@ -396,7 +402,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
     @Override
     public Set<String> paused() {
-        awaitSynced("list the tasks that are paused");
+        awaitSynced("list the paused tasks");
         return cache.paused();
     }
 
@@ -408,7 +414,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
     @Override
     public List<WaitingTasks> waiting() {
-        awaitSynced("count the tasks that wait");
+        awaitSynced("count the waiting tasks");
         return cache.waiting();
     }
 
@@ -433,21 +439,21 @@ public final class ZooKeeperTaskStore implements TaskStore {
     /** Also deletes the oldest finished tasks that exceed the limit. */
     @Override
     public int prune(Instant endedBefore, int atMost) {
-        OperationDeadline deadline = new OperationDeadline("forget old tasks");
+        OperationDeadline deadline = new OperationDeadline("delete old tasks");
         deadline.awaitSynced();
         List<TaskRecord> old = cache.prunable(endedBefore, limits.finished(), atMost);
-        List<CompletableFuture<MultiResult>> answers =
+        List<CompletableFuture<MultiResult>> responses =
                 old.stream().map(task -> delete(task, layout.key(task))).toList();
-        int forgotten = 0;
+        int deleted = 0;
         int unresolved = 0;
-        for (int i = 0; i < answers.size(); i++) {
-            MultiResult written = deadline.get(answers.get(i));
+        for (int i = 0; i < responses.size(); i++) {
+            MultiResult written = deadline.get(responses.get(i));
             if (written.code() == Code.NONODE && layout.key(old.get(i)) != null) {
-                // Somebody has deleted its key, or both.
+                // The key's znode, and possibly the task's znode, was already deleted.
                 written = deadline.get(delete(old.get(i), null));
             }
             if (written.isOk()) {
-                forgotten++;
+                deleted++;
                 unresolved += old.get(i).failedAt() == null ? 0 : 1;
             }
         }
@@ -458,7 +464,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
                     unresolved,
                     limits.finished());
         }
-        return forgotten;
+        return deleted;
     }
 
     private CompletableFuture<MultiResult> delete(TaskRecord task, @Nullable String key) {
@@ -470,8 +476,8 @@ public final class ZooKeeperTaskStore implements TaskStore {
         return synchronizer.write(operations, () -> cache.remove(task.id()));
     }
 
-    private void awaitSynced(String what) {
-        new OperationDeadline(what).awaitSynced();
+    private void awaitSynced(String operation) {
+        new OperationDeadline(operation).awaitSynced();
     }
 
     @Override
@@ -479,34 +485,45 @@ public final class ZooKeeperTaskStore implements TaskStore {
         synchronizer.close();
     }
 
-    /** For how long a caller waits, and what it is told when that was in vain. Belongs to the caller's thread. */
+    /**
+     * Limits the time that one store operation waits for ZooKeeper, and creates the exceptions for its failures. Used only by the
+     * calling thread.
+     */
     final class OperationDeadline {
 
         private final String operation;
         private final long nanos = System.nanoTime() + limits.timeout().toNanos();
         private boolean outcomeUnknown;
 
-        /** @param what to be read after "could not" */
-        OperationDeadline(String what) {
-            this.operation = what;
+        /**
+         * Starts the timeout.
+         *
+         * @param operation a verb phrase that follows "could not" in messages
+         */
+        OperationDeadline(String operation) {
+            this.operation = operation;
         }
 
-        /** A part of it was done, or may have been. */
+        /** Records that the operation may have been applied, at least in part. */
         void markOutcomeUnknown() {
             outcomeUnknown = true;
         }
 
-        /** What to throw when it is refused for a reason of its own. */
-        TaskStoreException rejection(String why) {
+        /**
+         * Creates the exception for a rejected task. If other batches may have been stored, the exception reports an unknown outcome.
+         */
+        TaskStoreException rejection(String reason) {
             return outcomeUnknown
                     ? new StoreUnavailableException(
-                            why + " Others submitted with it may have been: look them up.", null)
-                    : new TaskStoreException(why, null);
+                            reason
+                                    + " Other tasks of the same submission may have been stored; check with HaTasks.find().",
+                            null)
+                    : new TaskStoreException(reason, null);
         }
 
         void awaitSynced() {
             if (System.nanoTime() - nanos >= 0) {
-                throw unavailable("there was no answer", null);
+                throw unavailable("ZooKeeper did not respond", null);
             }
             try {
                 String problem = synchronizer.awaitSynced(nanos);
@@ -519,16 +536,16 @@ public final class ZooKeeperTaskStore implements TaskStore {
             }
         }
 
-        <T extends @Nullable Object> T get(CompletableFuture<T> answer) {
+        <T extends @Nullable Object> T get(CompletableFuture<T> future) {
             try {
-                return answer.get(Math.max(0, nanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+                return future.get(Math.max(0, nanos - System.nanoTime()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 outcomeUnknown = true;
                 throw unavailable("interrupted while waiting for ZooKeeper", e);
             } catch (TimeoutException e) {
                 outcomeUnknown = true;
-                throw unavailable("there was no answer", e);
+                throw unavailable("ZooKeeper did not respond", e);
             } catch (ExecutionException e) {
                 outcomeUnknown = true;
                 throw e.getCause() instanceof TaskStoreException known
@@ -537,7 +554,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
             }
         }
 
-        /** Writes what may be written twice, until there is an answer. */
+        /** Repeats an idempotent transaction until a response arrives or the deadline passes. */
         Code write(List<Op> operations, Runnable applied) {
             while (true) {
                 awaitSynced();
@@ -553,19 +570,21 @@ public final class ZooKeeperTaskStore implements TaskStore {
             if (code != Code.OK) {
                 outcomeUnknown |= MultiResult.isOutcomeUnknown(code);
                 throw unavailable(
-                        "ZooKeeper refused it: " + code
-                                + (code == Code.NOAUTH ? "; check ha.zookeeper.auth against the ACLs there" : ""),
+                        "ZooKeeper returned " + code
+                                + (code == Code.NOAUTH
+                                        ? "; check ha.zookeeper.auth against the ACLs of the znodes"
+                                        : ""),
                         null);
             }
         }
 
-        StoreUnavailableException unavailable(String why, @Nullable Throwable cause) {
+        StoreUnavailableException unavailable(String reason, @Nullable Throwable cause) {
             return new StoreUnavailableException(
                     "The task store in ZooKeeper could not " + operation + " within "
-                            + limits.timeout().toMillis() + " ms: " + why + ". "
+                            + Durations.format(limits.timeout()) + ": " + reason + ". "
                             + (outcomeUnknown
-                                    ? "It is not known whether it was done: look it up when ZooKeeper is back."
-                                    : "Nothing was done; see /actuator/health for the state of ZooKeeper."),
+                                    ? "The operation may have been applied. Check its result when ZooKeeper is available again."
+                                    : "The operation had no effect. See /actuator/health for the state of ZooKeeper."),
                     cause);
         }
     }

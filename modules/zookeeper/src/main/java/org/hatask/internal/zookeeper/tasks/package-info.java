@@ -1,4 +1,4 @@
-/** Durable tasks in ZooKeeper. */
+/** Implements the task store on ZooKeeper. Each node keeps all tasks in a local cache, and writes with version checks. */
 @NullMarked
 package org.hatask.internal.zookeeper.tasks;
 

@@ -14,7 +14,7 @@ import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.spi.TaskStore;
 import org.hatask.support.TestZooKeeper;
 
-/** A ZooKeeper server, and nodes of one cluster with a connection and a store each. */
+/** Runs a ZooKeeper server, and creates task stores of one cluster that each have their own connection. */
 public final class TaskStoreFixture implements AutoCloseable {
 
     static final Duration BOUND = Duration.ofSeconds(30);
@@ -36,12 +36,12 @@ public final class TaskStoreFixture implements AutoCloseable {
         return server;
     }
 
-    /** What a stranger does with ZooKeeper. */
+    /** Returns a client that does not belong to any node. */
     CuratorFramework eye() {
         return eye;
     }
 
-    /** Ends all nodes, which would make anew what they miss, and removes everything. */
+    /** Deletes all data. Closes the stores first, because they would recreate missing znodes. */
     public void empty() throws Exception {
         closeNodes();
         if (eye.checkExists().forPath("/ha") != null) {
@@ -54,7 +54,7 @@ public final class TaskStoreFixture implements AutoCloseable {
     }
 
     ZooKeeperTaskStore store(int port, StoreLimits limits) {
-        // Twice the same: a client that has tried all its servers waits for a second.
+        // List the address twice, because a client that has tried all its servers pauses for a second.
         String address = "127.0.0.1:" + port;
         CuratorFramework client = client(address + "," + address, BOUND);
         return store(client, limits);

@@ -16,8 +16,11 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * How many tasks a second go through the store, alone, without engine and tasks: one server and two nodes in this process, of
- * which one submits and both take and complete them. To be run by hand; arguments: tasks, threads that submit. {@code -Dzookeeper.forceSync=no} keeps the server from writing through to the disk.
+ * Measures the throughput of the store alone, without the engine. One server and two nodes run in this process; one node submits, and
+ * both claim and complete tasks.
+ *
+ * <p>Run it manually. The arguments are the number of tasks and the number of submitting threads. {@code -Dzookeeper.forceSync=no}
+ * stops the server from syncing to disk.
  */
 final class ZooKeeperTaskStoreLoad {
 
@@ -42,7 +45,7 @@ final class ZooKeeperTaskStoreLoad {
             int port = scene.server().getPort();
             ZooKeeperTaskStoreLoad load = new ZooKeeperTaskStoreLoad(
                     List.of(scene.store(port, unlimited), scene.store(port, unlimited)), tasks, threads);
-            load.run(100); // for the compiler
+            load.run(100); // JIT warm-up
             System.out.printf(
                     "%d tasks, %d threads, written through to the disk: %s%n",
                     tasks, threads, System.getProperty("zookeeper.forceSync", "yes"));

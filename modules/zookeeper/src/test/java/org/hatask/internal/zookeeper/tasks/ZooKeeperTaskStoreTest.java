@@ -74,7 +74,7 @@ class ZooKeeperTaskStoreTest {
         scene = new TaskStoreFixture();
     }
 
-    /** The nodes before their way: without it each would take a second to close. */
+    /** Closes the nodes before their proxy; otherwise each node would take a second to close. */
     @AfterEach
     void stop() throws Exception {
         try (ZooKeeperProxy closedLast = way) {
@@ -94,14 +94,14 @@ class ZooKeeperTaskStoreTest {
         CountDownLatch standsStill = new CountDownLatch(1);
         CountDownLatch goesOn = new CountDownLatch(1);
         late.addListener(() -> {
-            if (late.waiting().size() == 2) { // It may still be telling of the first.
+            if (late.waiting().size() == 2) { // The listener may still be called for the first task.
                 standsStill.countDown();
                 await().atMost(TaskStoreFixture.BOUND).until(() -> goesOn.getCount() == 0);
             }
         });
         TaskRecord bill = submit(store, "bill", null);
         standsStill.await();
-        // Its clock is behind by as long as ZooKeeper took to tell it the time.
+        // The store's clock lags by the latency of its last time sample.
         await().until(() -> late.now().isAfter(bill.dueAt()));
         store.pause("mail");
         AtomicLong written = new AtomicLong(write());
@@ -113,7 +113,7 @@ class ZooKeeperTaskStoreTest {
         assertThat(taken.get(30, TimeUnit.SECONDS)).extracting(TaskRecord::task).containsExactly("bill");
     }
 
-    /** Each takes its part at once, and later what the other has no place for, of which it is told. */
+    /** Each worker claims its preferred tasks at once, and is later notified of those for which the other worker has no slot. */
     @Test
     void whatOneNodeDoesNotTakeAnotherDoesInAMoment() {
         TaskStore idle = node();
@@ -145,7 +145,7 @@ class ZooKeeperTaskStoreTest {
 
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
-                .withMessageContaining("It is not known whether it was done");
+                .withMessageContaining("The operation may have been applied");
 
         await().atMost(TaskStoreFixture.BOUND)
                 .ignoreExceptions()
@@ -169,14 +169,14 @@ class ZooKeeperTaskStoreTest {
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).hasSize(2);
             other.renew("b.1", Duration.ofSeconds(10));
-            // What it sees of this comes behind the renewal.
+            // Events arrive in order, so this change is observed after the renewal.
             submit(other, "mail", null);
             await().atMost(TaskStoreFixture.BOUND).until(() -> pending(judge).size() == 1);
             passed.set(10_000);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).containsExactly("b.1");
             assertThat(other.renew("b.2", Duration.ofSeconds(10))).isFalse();
-            // A longer lease than was known is honoured.
+            // A lease that has become longer is honoured.
             other.renew("b.1", Duration.ofSeconds(100));
             passed.set(60_000);
             judge.expire(judge.now().plusSeconds(60));
@@ -209,7 +209,7 @@ class ZooKeeperTaskStoreTest {
         assertThat(changed(next, Transitions.release(lost, next.now())).state()).isEqualTo(TaskState.PENDING);
     }
 
-    // ZooKeeper comes and goes
+    // Connection loss
 
     @Test
     void tasksSurviveARestartOfZooKeeper() throws Exception {
@@ -337,13 +337,13 @@ class ZooKeeperTaskStoreTest {
         await().atMost(TaskStoreFixture.BOUND)
                 .untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                         .isThrownBy(() -> store.claim(request(W1)))
-                        .withMessageContaining("could not take tasks that are due within 2000 ms")
-                        .withMessageContaining("Nothing was done"));
-        TaskRecord task = task(store, "mail", null); // The time is known still.
+                        .withMessageContaining("could not claim due tasks within 2s")
+                        .withMessageContaining("The operation had no effect"));
+        TaskRecord task = task(store, "mail", null); // The store's clock still works.
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
-                .withMessageContaining("could not record task mail " + task.id())
-                .withMessageContaining("Nothing was done");
+                .withMessageContaining("could not store task mail " + task.id())
+                .withMessageContaining("The operation had no effect");
         way().unblock();
         await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(task.id(), known.id())))
@@ -361,7 +361,7 @@ class ZooKeeperTaskStoreTest {
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining(task.id())
-                .withMessageContaining("It is not known whether it was done");
+                .withMessageContaining("The operation may have been applied");
         lost.get(30, TimeUnit.SECONDS);
         way().unblock();
         await().atMost(TaskStoreFixture.BOUND)
@@ -385,7 +385,7 @@ class ZooKeeperTaskStoreTest {
         TaskStore store = node();
         submit(store, "mail", "k");
         for (int i = 0; i < 10; i++) {
-            node().counts(); // All of them see what is missing, and must not come in the way.
+            node().counts(); // All nodes detect the missing znodes and must not block each other.
         }
         scene.eye().delete().deletingChildrenIfNeeded().forPath(LAYOUT.tasks());
         scene.eye().delete().deletingChildrenIfNeeded().forPath(LAYOUT.keys());
@@ -410,12 +410,12 @@ class ZooKeeperTaskStoreTest {
         assertThat(write()).isEqualTo(before + 1);
     }
 
-    /** The number of this transaction. */
+    /** Writes, and returns the id of the transaction. */
     private long write() throws Exception {
         return scene.eye().setData().forPath(TaskStoreFixture.ROOT, new byte[0]).getMzxid();
     }
 
-    // What is not as it should be
+    // Invalid data
 
     @Test
     void recordsThatCannotBeReadAreLeftAsideAndTheOthersGoOn() throws Exception {
@@ -474,7 +474,7 @@ class ZooKeeperTaskStoreTest {
         }
     }
 
-    /** Whoever took it from its node, which is gone, would find no attempt to end. */
+    /** Creates a RUNNING record without an attempt, which the recovery of abandoned tasks could not finish. */
     private static byte[] runsInNoAttempt(String id) {
         String leased =
                 new String(TaskJson.write(pending(id).leasedTo(new Lease("gone.1", "n9"))), StandardCharsets.UTF_8);
@@ -486,7 +486,7 @@ class ZooKeeperTaskStoreTest {
         return TaskRecord.submitted(id, "mail", "()void", "[]", now, "n1", null, Duration.ZERO, null, 1);
     }
 
-    /** Whoever put it there has his own digest. */
+    /** The znode's ACL names the digest of another client. */
     @Test
     void aTaskThatMayNotBeReadIsLeftAsideAndTheOthersGoOn() throws Exception {
         TaskRecord good = submit(node(), "mail", null);
@@ -562,13 +562,13 @@ class ZooKeeperTaskStoreTest {
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(tasks))
                 .withMessageContaining("cannot be read")
-                .withMessageContaining("Others submitted with it may have been");
+                .withMessageContaining("Other tasks of the same submission may have been stored");
         assertThat(store.find(tasks.stream().map(TaskRecord::id).toList())).hasSize(150);
     }
 
     @Test
     void clustersWithOtherPasswordsShareAServer() throws Exception {
-        // Whoever comes first makes the node that both need.
+        // The first client creates the znode that both need.
         for (String cluster : List.of("one", "two")) {
             ZooKeeperStore clients = new ZooKeeperStore(new ZooKeeperSettings(
                     cluster,
@@ -598,8 +598,8 @@ class ZooKeeperTaskStoreTest {
                 IntStream.range(0, 10).mapToObj(i -> task(store, "mail", null)).toList());
         assertThatExceptionOfType(TaskStoreException.class)
                 .isThrownBy(() -> submit(store, "mail", null))
-                .withMessageContaining("Task mail was not recorded")
-                .withMessageContaining("has 10 tasks that have not ended, and takes 10")
+                .withMessageContaining("Task mail was not stored")
+                .withMessageContaining("has 10 unfinished tasks, and its limit is 10")
                 .withMessageContaining("ha.task-store.type=jdbc");
         changed(store, Transitions.cancel(tasks.get(0), store.now()));
         submit(store, "mail", null);
@@ -631,8 +631,8 @@ class ZooKeeperTaskStoreTest {
                 .isThrownBy(() -> store.submit(IntStream.range(0, 100)
                         .mapToObj(i -> task(store, "mail", null))
                         .toList()))
-                .withMessageContaining("100 tasks were not recorded")
-                .withMessageContaining("takes 1 submissions a second from a node, and 5 at once")
+                .withMessageContaining("100 tasks were not stored")
+                .withMessageContaining("accepts 1 submissions per second from a node, in bursts of up to 5")
                 .withMessageContaining("ha.task-store.type=jdbc");
         assertThat(store.counts().byState().get(TaskState.PENDING)).isZero();
         submit(store, "mail", null);
@@ -656,8 +656,8 @@ class ZooKeeperTaskStoreTest {
         assertThat(store.fits(large)).isFalse();
         assertThatExceptionOfType(TaskStoreException.class)
                 .isThrownBy(() -> store.submit(List.of(small, large)))
-                .withMessageContaining("Task mail was not recorded")
-                .withMessageContaining("takes 8192")
+                .withMessageContaining("Task mail was not stored")
+                .withMessageContaining("task store is 8192")
                 .withMessageContaining("ha.task-store.type=jdbc");
         assertThat(store.find(List.of(small.id(), large.id()))).isEmpty();
     }
@@ -700,13 +700,13 @@ class ZooKeeperTaskStoreTest {
         assertThat(store.heldBy(W1.worker())).hasSize(1_000);
     }
 
-    // Help
+    // Helpers
 
     private TaskStore node() {
         return scene.patientStore();
     }
 
-    /** For all tasks of this class. */
+    /** Creates a request for all task names of this class. */
     private static ClaimRequest request(Lease holder, String... others) {
         ClaimRequest.Claimable wanted = new ClaimRequest.Claimable("s", 0, Set.of(others), NodeLoss.RERUN);
         return new ClaimRequest(holder, Map.of("mail", wanted, "bill", wanted), Duration.ZERO, 100, false);
@@ -729,13 +729,13 @@ class ZooKeeperTaskStoreTest {
         return new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(2));
     }
 
-    /** To connect, read and write for the first time may take longer than an impatient store waits. The key keeps it one task. */
+    /** Retries the submission, because the first connect may exceed a short timeout. The idempotency key prevents duplicates. */
     private static TaskRecord awaitSubmitted(TaskStore store) {
         return await().ignoreException(StoreUnavailableException.class)
                 .until(() -> submit(store, "mail", "first"), kept -> kept != null);
     }
 
-    /** A client whose way can be cut. */
+    /** Creates a client that connects through the proxy. */
     private CuratorFramework lossyClient() {
         way = new ZooKeeperProxy(scene.server().getPort(), "");
         String address = "127.0.0.1:" + way.port();
@@ -750,7 +750,7 @@ class ZooKeeperTaskStoreTest {
         T run();
     }
 
-    /** Does it, and loses the connection in the middle. */
+    /** Runs the operation, and drops the connection during it. */
     private <T> T losing(
             Predicate<List<String>> which, Lost lost, boolean sessionEnds, CuratorFramework client, Action<T> action)
             throws Exception {
@@ -777,7 +777,7 @@ class ZooKeeperTaskStoreTest {
                 UUID.randomUUID().toString(), name, "s", "[]", store.now(), "n1", key, Duration.ZERO, null, 3);
     }
 
-    /** Makes the change, which must not be refused. */
+    /** Writes the change and asserts that the store accepts it. */
     private static TaskRecord changed(TaskStore store, TaskRecord changed) {
         assertThat(store.replace(List.of(changed))).containsExactly(true);
         return store.find(List.of(changed.id())).get(0);

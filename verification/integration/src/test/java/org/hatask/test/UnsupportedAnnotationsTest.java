@@ -10,7 +10,7 @@ import org.springframework.test.context.bean.override.convention.TestBean;
 import org.springframework.test.context.jdbc.Sql;
 import org.springframework.transaction.annotation.Transactional;
 
-class IgnoredAnnotationsTest {
+class UnsupportedAnnotationsTest {
 
     static class Plain {
         public void test() {}
@@ -47,7 +47,7 @@ class IgnoredAnnotationsTest {
     @Test
     void whatNobodyWouldCarryOutIsRefusedWithWhatToDoInstead() {
         assertThatThrownBy(() -> check(Heir.class)).hasMessageContainingAll("@Autowired", "Wired.reports", ".bean(");
-        assertThatThrownBy(() -> check(Replaced.class)).hasMessageContainingAll("@TestBean", "at the class");
+        assertThatThrownBy(() -> check(Replaced.class)).hasMessageContainingAll("@TestBean", "on the class");
         assertThatThrownBy(() -> check(RolledBack.class)).hasMessageContainingAll("@Transactional", "committed");
         assertThatThrownBy(() -> check(Scripted.class)).hasMessageContainingAll("@Sql", "test()", "DataSource");
     }
