@@ -145,7 +145,7 @@ class CutOffServerTest {
         awaitSettled(master, next, false);
 
         ZooKeeper reader = reader(LEADER);
-        List.of(wayToLeader(0), wayToLeader(2)).forEach(TcpProxy::freeze);
+        List.of(proxyToLeader(0), proxyToLeader(2)).forEach(TcpProxy::freeze);
         electionWays.forEach(TcpProxy::freeze);
 
         stopsBeforeTheNextOneStarts(master, next, reader, "the leader");
@@ -164,7 +164,7 @@ class CutOffServerTest {
             TestNode master = first.isMaster() ? first : second;
             TestNode next = master == first ? second : first;
             int server = master == first ? 0 : 2;
-            TcpProxy way = wayToLeader(server);
+            TcpProxy way = proxyToLeader(server);
             ZooKeeper reader = reader(server);
 
             way.freeze();
@@ -178,7 +178,7 @@ class CutOffServerTest {
         awaitSettled(first, second, firstReturns);
     }
 
-    private TcpProxy wayToLeader(int server) {
+    private TcpProxy proxyToLeader(int server) {
         return Objects.requireNonNull(waysToLeader.get(server));
     }
 

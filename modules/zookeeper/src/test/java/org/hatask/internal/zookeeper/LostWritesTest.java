@@ -60,7 +60,7 @@ class LostWritesTest {
     private TestingServer server;
 
     private interface Script {
-        void play(ZooKeeperFixture scene) throws Exception;
+        void play(ZooKeeperFixture fixture) throws Exception;
     }
 
     /**
@@ -97,23 +97,23 @@ class LostWritesTest {
     List<DynamicTest> theClusterIsWholeAfterTheLossOf() {
         List<DynamicTest> tests = new ArrayList<>();
         List<Write> writes = new ArrayList<>();
-        writes.addAll(ofTheLayout());
-        writes.addAll(ofMembers());
-        writes.addAll(ofCandidates());
-        writes.addAll(ofMasters());
-        writes.addAll(ofOrders());
-        writes.addAll(ofWitnesses());
+        writes.addAll(layoutWrites());
+        writes.addAll(memberWrites());
+        writes.addAll(candidateWrites());
+        writes.addAll(masterWrites());
+        writes.addAll(commandWrites());
+        writes.addAll(witnessWrites());
         for (Write write : writes) {
             for (Lost lost : Lost.values()) {
                 for (boolean expired : List.of(false, true)) {
                     String name = (lost == Lost.REQUEST ? "" : "the answer to ") + write.name() + ", "
                             + (expired ? "session ended" : "session kept");
-                    String chroot = "/scene" + tests.size();
-                    CompletableFuture<String> scene =
+                    String chroot = "/fixture" + tests.size();
+                    CompletableFuture<String> fixture =
                             CompletableFuture.supplyAsync(() -> play(write, lost, expired, chroot), scenes);
                     tests.add(dynamicTest(
                             name,
-                            () -> System.out.println(name + ": " + scene.get(ALL.toSeconds(), TimeUnit.SECONDS))));
+                            () -> System.out.println(name + ": " + fixture.get(ALL.toSeconds(), TimeUnit.SECONDS))));
                 }
             }
         }
@@ -126,34 +126,34 @@ class LostWritesTest {
     }
 
     private String play(Write write, Lost lost, boolean expired, String chroot) {
-        try (ZooKeeperFixture scene =
+        try (ZooKeeperFixture fixture =
                 new ZooKeeperFixture(server.getPort(), chroot, write.strategy(), write.strategy() == ASSIGNED)) {
-            write.before().play(scene);
-            ZooKeeperProxy way = scene.way(write.loser());
+            write.before().play(fixture);
+            ZooKeeperProxy way = fixture.proxy(write.loser());
             CompletableFuture<SessionCredentials> lostSession = way.lose(lost, write.which(), expired);
-            write.trigger().play(scene);
+            write.trigger().play(fixture);
             SessionCredentials session = lostSession.get(BOUND.toSeconds(), TimeUnit.SECONDS);
             long begin = System.nanoTime();
             if (expired) {
                 // A session that expires normally outlives the lease. Before ending a session early, wait until the
                 // node has detected the disconnection. A stopping node no longer holds a lease.
-                TestNode loser = scene.node(write.loser());
+                TestNode loser = fixture.node(write.loser());
                 if (loser != null) {
                     await().atMost(BOUND)
                             .until(() -> loser.store.status().state() != Coordination.Connectivity.CONNECTED);
                 }
-                scene.end(session);
+                fixture.endSession(session);
                 way.unblock();
             }
-            write.after().play(scene);
+            write.after().play(fixture);
             long millis = (System.nanoTime() - begin) / 1_000_000;
-            scene.nothingWasWrong();
-            boolean has = scene.has(write.loser(), session.id());
+            fixture.assertNoViolation();
+            boolean has = fixture.hasSession(write.loser(), session.id());
             assertThat(has && expired).isFalse();
             if (has) {
                 kept.incrementAndGet();
             }
-            return "whole after " + millis + " ms" + (has ? " in the same session; " : "; ") + scene.events();
+            return "whole after " + millis + " ms" + (has ? " in the same session; " : "; ") + fixture.events();
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
@@ -161,14 +161,14 @@ class LostWritesTest {
 
     // The writes
 
-    private List<Write> ofTheLayout() {
+    private List<Write> layoutWrites() {
         return new StorePaths("test")
                 .persistent().stream()
                         .map(path -> atStart(LATCH, "create " + path, only("create " + path)))
                         .toList();
     }
 
-    private List<Write> ofMembers() {
+    private List<Write> memberWrites() {
         String member = ROOT + "/members/n2";
         return List.of(
                 new Write(
@@ -176,42 +176,42 @@ class LostWritesTest {
                         LATCH,
                         "n2",
                         all("create " + member),
-                        scene -> scene.startWhole("n1"),
-                        scene -> scene.start("n2"),
-                        whole("n1", "n2")),
+                        fixture -> fixture.startInOrder("n1"),
+                        fixture -> fixture.start("n2"),
+                        awaitStable("n1", "n2")),
                 new Write(
                         "set member",
                         LATCH,
                         "n2",
                         all("set " + member),
-                        scene -> scene.startWhole("n1", "n2"),
+                        fixture -> fixture.startInOrder("n1", "n2"),
                         LostWritesTest::changeStateOfN2,
-                        whole(Set.of("n1", "n2"), Set.of("n1"))),
+                        awaitStable(Set.of("n1", "n2"), Set.of("n1"))),
                 new Write(
                         "replace member",
                         LATCH,
                         "n2",
                         any("create " + member), // Includes the deletion, while the former session is alive.
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> scene.node("n2").handle().getTestable().injectSessionExpiration(),
-                        whole("n1", "n2")),
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> fixture.node("n2").handle().getTestable().injectSessionExpiration(),
+                        awaitStable("n1", "n2")),
                 new Write(
                         "delete member",
                         LATCH,
                         "n2",
                         all("delete " + member),
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> scene.stop("n2"),
-                        whole("n1")));
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> fixture.stop("n2"),
+                        awaitStable("n1")));
     }
 
-    private static void changeStateOfN2(ZooKeeperFixture scene) {
-        TestNode n2 = scene.node("n2");
+    private static void changeStateOfN2(ZooKeeperFixture fixture) {
+        TestNode n2 = fixture.node("n2");
         n2.state.setSelf(n2.node.withState(NodeState.DRAINING));
         n2.membership.publishSelf();
     }
 
-    private List<Write> ofCandidates() {
+    private List<Write> candidateWrites() {
         String latch = ROOT + "/election/_c_";
         String candidate = ROOT + "/election/n";
         return List.of(
@@ -222,17 +222,17 @@ class LostWritesTest {
                         LATCH,
                         "n2",
                         any("create " + latch),
-                        scene -> scene.startWhole("n1"),
-                        scene -> scene.start("n2"),
-                        whole("n1", "n2")),
+                        fixture -> fixture.startInOrder("n1"),
+                        fixture -> fixture.start("n2"),
+                        awaitStable("n1", "n2")),
                 new Write(
                         "check of a waiting candidate",
                         LATCH,
                         "n2",
                         writes -> writes.size() == 1 && writes.get(0).startsWith("check " + latch),
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> {},
-                        whole("n1", "n2")),
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> {},
+                        awaitStable("n1", "n2")),
                 drained(LATCH, "delete latch node", any("delete " + latch)),
                 drained(LOWEST, "delete candidate", any("delete " + candidate)));
     }
@@ -244,17 +244,18 @@ class LostWritesTest {
                 strategy,
                 "n2",
                 which,
-                scene -> scene.startWhole("n1", "n2", "n3"),
-                scene -> scene.order("n1", CommandKind.DRAIN, "n2"),
-                scene -> {
-                    scene.whole(Set.of("n1", "n2", "n3"), Set.of("n1", "n3"));
-                    scene.stop("n1");
-                    assertThat(scene.whole(Set.of("n2", "n3"), Set.of("n3")).nodeId())
+                fixture -> fixture.startInOrder("n1", "n2", "n3"),
+                fixture -> fixture.command("n1", CommandKind.DRAIN, "n2"),
+                fixture -> {
+                    fixture.awaitStable(Set.of("n1", "n2", "n3"), Set.of("n1", "n3"));
+                    fixture.stop("n1");
+                    assertThat(fixture.awaitStable(Set.of("n2", "n3"), Set.of("n3"))
+                                    .nodeId())
                             .isEqualTo("n3");
                 });
     }
 
-    private List<Write> ofMasters() {
+    private List<Write> masterWrites() {
         Predicate<List<String>> take = any("create " + MASTER);
         Predicate<List<String>> renewal =
                 writes -> all("check " + MASTER, "set " + LEASE).test(writes)
@@ -272,17 +273,17 @@ class LostWritesTest {
                         LATCH,
                         "n1",
                         renewal,
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> {},
-                        whole("n1", "n2")),
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> {},
+                        awaitStable("n1", "n2")),
                 new Write(
                         "release at a stop",
                         LATCH,
                         "n1",
                         release,
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> scene.stop("n1"),
-                        whole("n2")),
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> fixture.stop("n1"),
+                        awaitStable("n2")),
                 promotion(LATCH, "release for another", "n1", release),
                 promotion(LOWEST, "release for another by id", "n1", release),
                 promotion(ASSIGNED, "release for an appointed one", "n1", release),
@@ -293,31 +294,31 @@ class LostWritesTest {
                         writes -> all("check " + ROOT + "/epoch", "delete " + MASTER)
                                         .test(writes)
                                 && writes.size() == 2,
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> {
-                            ZooKeeperSession session = scene.node("n1").store.session();
-                            for (String child : scene.stranger().getChildren(ROOT + "/election", false)) {
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> {
+                            ZooKeeperSession session = fixture.node("n1").store.session();
+                            for (String child : fixture.externalClient().getChildren(ROOT + "/election", false)) {
                                 String path = ROOT + "/election/" + child;
-                                if (scene.stranger().exists(path, false).getEphemeralOwner() == session.id()) {
-                                    scene.stranger().delete(path, -1);
+                                if (fixture.externalClient().exists(path, false).getEphemeralOwner() == session.id()) {
+                                    fixture.externalClient().delete(path, -1);
                                 }
                             }
                         },
-                        whole("n1", "n2")),
+                        awaitStable("n1", "n2")),
                 new Write(
                         "raise the epochs",
                         LATCH,
                         "n2",
                         only("set " + ROOT + "/epoch"),
-                        scene -> scene.startWhole("n1", "n2"),
-                        scene -> {
+                        fixture -> fixture.startInOrder("n1", "n2"),
+                        fixture -> {
                             // Simulates a node that saw a higher epoch before ZooKeeper lost its data.
-                            scene.node("n2").state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
-                            scene.stranger().delete(MASTER, -1);
+                            fixture.node("n2").state.setMaster(new Master("n0", "gone", 40, Instant.now(), "earlier"));
+                            fixture.externalClient().delete(MASTER, -1);
                         },
-                        scene -> {
-                            whole("n1", "n2").play(scene);
-                            assertThat(scene.whole("n1", "n2").epoch()).isGreaterThan(40);
+                        fixture -> {
+                            awaitStable("n1", "n2").play(fixture);
+                            assertThat(fixture.awaitStable("n1", "n2").epoch()).isGreaterThan(40);
                         }));
     }
 
@@ -327,12 +328,12 @@ class LostWritesTest {
                 strategy,
                 "n2",
                 which,
-                scene -> scene.startWhole("n1", "n2", "n3"),
-                scene -> scene.stop("n1"),
-                whole("n2", "n3"));
+                fixture -> fixture.startInOrder("n1", "n2", "n3"),
+                fixture -> fixture.stop("n1"),
+                awaitStable("n2", "n3"));
     }
 
-    private List<Write> ofOrders() {
+    private List<Write> commandWrites() {
         Predicate<List<String>> order = all("check " + ROOT + "/epoch", "set " + ASSIGNED_PATH);
         Predicate<List<String>> note = only("set " + ASSIGNED_PATH);
         return List.of(
@@ -351,22 +352,22 @@ class LostWritesTest {
                 strategy,
                 loser,
                 which,
-                scene -> scene.startWhole("n1", "n2"),
-                scene -> scene.order("n2", CommandKind.PROMOTE, "n2"),
-                scene -> {
-                    assertThat(scene.answer().result())
-                            .as(scene.answer().toString())
+                fixture -> fixture.startInOrder("n1", "n2"),
+                fixture -> fixture.command("n2", CommandKind.PROMOTE, "n2"),
+                fixture -> {
+                    assertThat(fixture.commandResult().result())
+                            .as(fixture.commandResult().toString())
                             .isEqualTo(CommandResult.DONE);
-                    assertThat(scene.whole("n1", "n2").nodeId()).isEqualTo("n2");
+                    assertThat(fixture.awaitStable("n1", "n2").nodeId()).isEqualTo("n2");
                     await().atMost(BOUND).untilAsserted(() -> assertThat(
-                                    scene.node("n1").state.view().commands().actions())
+                                    fixture.node("n1").state.view().commands().actions())
                             .extracting(OperatorAction::result)
                             .containsExactly(CommandResult.DONE));
-                    whole("n1", "n2").play(scene);
+                    awaitStable("n1", "n2").play(fixture);
                 });
     }
 
-    private List<Write> ofWitnesses() {
+    private List<Write> witnessWrites() {
         String witness = ROOT + "/gone/1~n2";
         return List.of(
                 deposition("witness", any("create " + witness)),
@@ -381,16 +382,16 @@ class LostWritesTest {
                 LATCH,
                 "n2",
                 which,
-                scene -> scene.startWhole("n1", "n2"),
-                scene -> {
-                    scene.allowOverlap();
-                    TestNode n2 = scene.node("n2");
+                fixture -> fixture.startInOrder("n1", "n2"),
+                fixture -> {
+                    fixture.allowOverlap();
+                    TestNode n2 = fixture.node("n2");
                     n2.election().reportMasterDead(n2.state.view().master());
                 },
-                scene -> {
-                    whole("n1", "n2").play(scene);
-                    await().atMost(BOUND).until(() -> scene.stranger()
-                            .getChildren(scene.paths().gone(), false)
+                fixture -> {
+                    awaitStable("n1", "n2").play(fixture);
+                    await().atMost(BOUND).until(() -> fixture.externalClient()
+                            .getChildren(fixture.paths().gone(), false)
                             .isEmpty());
                 });
     }
@@ -399,20 +400,20 @@ class LostWritesTest {
 
     /** Describes a write of a node that starts alone. A second node joins afterwards. */
     private static Write atStart(TestNode.ElectionFactory strategy, String name, Predicate<List<String>> which) {
-        return new Write(name, strategy, "n1", which, scene -> {}, scene -> scene.start("n1"), scene -> {
-            scene.start("n2");
-            whole("n1", "n2").play(scene);
+        return new Write(name, strategy, "n1", which, fixture -> {}, fixture -> fixture.start("n1"), fixture -> {
+            fixture.start("n2");
+            awaitStable("n1", "n2").play(fixture);
         });
     }
 
-    private static Script whole(String... ids) {
-        return whole(Set.of(ids), Set.of(ids));
+    private static Script awaitStable(String... ids) {
+        return awaitStable(Set.of(ids), Set.of(ids));
     }
 
-    private static Script whole(Set<String> members, Set<String> candidates) {
-        return scene -> {
-            scene.whole(members, candidates);
-            scene.changeMaster(members, candidates);
+    private static Script awaitStable(Set<String> members, Set<String> candidates) {
+        return fixture -> {
+            fixture.awaitStable(members, candidates);
+            fixture.changeMaster(members, candidates);
         };
     }
 

@@ -21,51 +21,51 @@ import org.junit.jupiter.api.Timeout;
 class ZooKeeperCandidatesTest {
 
     private TestingServer server;
-    private ZooKeeperFixture scene;
+    private ZooKeeperFixture fixture;
 
     @BeforeEach
     void start() throws Exception {
         server = TestZooKeeper.start((int) TestNode.TICK.toMillis());
-        scene = new ZooKeeperFixture(server.getPort(), "/candidates", TestNode.LOWEST, false);
+        fixture = new ZooKeeperFixture(server.getPort(), "/candidates", TestNode.LOWEST, false);
     }
 
     @AfterEach
     void stop() throws Exception {
-        scene.close();
+        fixture.close();
         server.close();
     }
 
     @Test
     void whatElseLiesBesideThemIsNone() throws Exception {
-        scene.startWhole("n1");
+        fixture.startInOrder("n1");
         for (String name : List.of("_c_1234-latch-0000000000", "junk", "~0")) {
-            scene.stranger()
+            fixture.externalClient()
                     .create(
-                            scene.paths().election() + "/" + name,
+                            fixture.paths().election() + "/" + name,
                             new byte[0],
                             ZooDefs.Ids.OPEN_ACL_UNSAFE,
                             CreateMode.PERSISTENT);
         }
 
-        scene.start("n2");
+        fixture.start("n2");
 
-        await().until(() -> scene.node("n2").hasValidLease());
-        await().untilAsserted(() -> assertThat(scene.node("n1").epoch()).isEqualTo(1));
+        await().until(() -> fixture.node("n2").hasValidLease());
+        await().untilAsserted(() -> assertThat(fixture.node("n1").epoch()).isEqualTo(1));
     }
 
     @Test
     void thoseThatCouldNotBeReadOnceAreReadAgain() throws Exception {
-        scene.startWhole("n1");
+        fixture.startInOrder("n1");
         ACL allButReading = new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE);
         // ZooKeeper calls contains(null), which List.of() does not allow.
-        scene.stranger().setACL(scene.paths().election(), Collections.singletonList(allButReading), -1);
-        scene.start("n2");
-        TestNode n2 = scene.node("n2");
-        String candidate = scene.paths().election() + "/n2~" + n2.node.incarnation();
-        await().until(() -> scene.stranger().exists(candidate, false) != null);
+        fixture.externalClient().setACL(fixture.paths().election(), Collections.singletonList(allButReading), -1);
+        fixture.start("n2");
+        TestNode n2 = fixture.node("n2");
+        String candidate = fixture.paths().election() + "/n2~" + n2.node.incarnation();
+        await().until(() -> fixture.externalClient().exists(candidate, false) != null);
 
-        scene.stranger().setACL(scene.paths().election(), ZooDefs.Ids.OPEN_ACL_UNSAFE, -1);
-        scene.stop("n1");
+        fixture.externalClient().setACL(fixture.paths().election(), ZooDefs.Ids.OPEN_ACL_UNSAFE, -1);
+        fixture.stop("n1");
 
         await().until(n2::isMaster);
     }
@@ -73,15 +73,16 @@ class ZooKeeperCandidatesTest {
     /** ZooKeeper's client keeps every registered watcher, and notifies each one of every interruption. */
     @Test
     void interruptionsDoNotAddUp() throws Exception {
-        scene.startWhole("n1", "n2");
-        AtomicInteger reads = scene.way("n2").countReadsBelow(scene.paths().election());
+        fixture.startInOrder("n1", "n2");
+        AtomicInteger reads =
+                fixture.proxy("n2").countReadsBelow(fixture.paths().election());
         for (int interruption = 1; interruption <= 6; interruption++) {
             reads.set(0);
-            int connections = scene.way("n2").connections();
-            scene.way("n2").cut();
+            int connections = fixture.proxy("n2").connections();
+            fixture.proxy("n2").cut();
             // Do not poll the state, which may recover between two polls.
-            await().until(() -> scene.way("n2").connections() >= connections + 1);
-            scene.whole("n1", "n2");
+            await().until(() -> fixture.proxy("n2").connections() >= connections + 1);
+            fixture.awaitStable("n1", "n2");
         }
         assertThat(reads.get()).as("after the last one").isLessThan(10);
     }

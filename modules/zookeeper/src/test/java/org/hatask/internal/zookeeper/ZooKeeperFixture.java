@@ -36,12 +36,12 @@ import org.hatask.support.zookeeper.ZooKeeperProxy;
  */
 final class ZooKeeperFixture implements AutoCloseable {
 
-    private static final Duration BOUND = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final Duration PAUSE = Duration.ofMillis(25);
     private static final long SAMPLE_NANOS = 5_000_000;
 
     /** Long enough that the fixture's own client never loses its session. */
-    private static final int EYE_SESSION_MILLIS = 60_000;
+    private static final int INSPECTOR_SESSION_MILLIS = 60_000;
 
     private final String serverAddress;
     private final int port;
@@ -50,14 +50,14 @@ final class ZooKeeperFixture implements AutoCloseable {
     private final boolean operated;
     private final StorePaths paths = new StorePaths("test");
     private final Map<String, TestNode> nodes = new LinkedHashMap<>();
-    private final Map<String, ZooKeeperProxy> ways = new LinkedHashMap<>();
+    private final Map<String, ZooKeeperProxy> proxies = new LinkedHashMap<>();
     private final List<Thread> stops = new ArrayList<>();
-    private final ZooKeeper eye;
+    private final ZooKeeper inspector;
     private final Thread observer = new Thread(this::observe, "observer");
-    private final AtomicReference<String> wrong = new AtomicReference<>();
+    private final AtomicReference<String> violation = new AtomicReference<>();
     private final Map<Long, String> owners = new ConcurrentHashMap<>();
     private volatile List<TestNode> observed = List.of();
-    private CompletableFuture<OperatorAction> order = new CompletableFuture<>();
+    private CompletableFuture<OperatorAction> command = new CompletableFuture<>();
     private volatile boolean overlapAllowed;
     private volatile boolean closed;
 
@@ -73,8 +73,8 @@ final class ZooKeeperFixture implements AutoCloseable {
         this.chroot = chroot;
         this.strategy = strategy;
         this.operated = operated;
-        this.eye = new ZooKeeper(serverAddress + chroot, EYE_SESSION_MILLIS, event -> {});
-        await().atMost(BOUND).until(() -> eye.getState().isConnected());
+        this.inspector = new ZooKeeper(serverAddress + chroot, INSPECTOR_SESSION_MILLIS, event -> {});
+        await().atMost(TIMEOUT).until(() -> inspector.getState().isConnected());
         try (ZooKeeper root = new ZooKeeper(serverAddress, 10_000, event -> {})) {
             root.create(chroot, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
@@ -87,8 +87,8 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /** Returns a client that does not belong to any node. */
-    ZooKeeper stranger() {
-        return eye;
+    ZooKeeper externalClient() {
+        return inspector;
     }
 
     TestNode node(String id) {
@@ -96,13 +96,13 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /** Returns the proxy between the node and the server. The node does not have to be started yet. */
-    ZooKeeperProxy way(String id) {
-        return ways.computeIfAbsent(id, any -> new ZooKeeperProxy(port, chroot));
+    ZooKeeperProxy proxy(String id) {
+        return proxies.computeIfAbsent(id, any -> new ZooKeeperProxy(port, chroot));
     }
 
     void start(String id) {
         // List the address twice, because a client that has tried all its servers pauses for a second.
-        String address = "127.0.0.1:" + way(id).port();
+        String address = "127.0.0.1:" + proxy(id).port();
         TestNode node = new TestNode(
                 TestNode.node(id, 8000 + nodes.size(), true),
                 address + "," + address + chroot,
@@ -112,17 +112,17 @@ final class ZooKeeperFixture implements AutoCloseable {
                 operated);
         nodes.put(id, node);
         observed = List.copyOf(nodes.values());
-        node.state.addObserver(this::lookForTwoMasters); // Also check at the moment of each promotion.
+        node.state.addObserver(this::checkSingleMaster); // Also check at the moment of each promotion.
         node.start();
     }
 
     /** Starts the nodes one after the other, so that the first one is the master. */
-    void startWhole(String... ids) {
+    void startInOrder(String... ids) {
         List<String> started = new ArrayList<>();
         for (String id : ids) {
             start(id);
             started.add(id);
-            whole(started.toArray(String[]::new));
+            awaitStable(started.toArray(String[]::new));
         }
     }
 
@@ -135,20 +135,20 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /** Submits an operator command on one node, without waiting for its result. */
-    void order(String via, CommandKind kind, String id) {
-        order = node(via).submitAsync(kind, id, null);
+    void command(String via, CommandKind kind, String id) {
+        command = node(via).submitAsync(kind, id, null);
     }
 
     /** Returns whether the node is running and still has this session. */
-    boolean has(String id, long session) {
+    boolean hasSession(String id, long session) {
         TestNode node = nodes.get(id);
         ZooKeeperSession current = node == null ? null : node.store.session();
         return current != null && current.id() == session;
     }
 
     /** Waits for the result of the last operator command. */
-    OperatorAction answer() throws Exception {
-        return order.get(BOUND.toSeconds(), TimeUnit.SECONDS);
+    OperatorAction commandResult() throws Exception {
+        return command.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /** Allows two masters at the same instant, which is expected when a live master is deposed. */
@@ -157,19 +157,19 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /** Ends a session from outside, by connecting with its id and password and closing the connection. */
-    void end(ZooKeeperProxy.SessionCredentials session) throws Exception {
+    void endSession(ZooKeeperProxy.SessionCredentials session) throws Exception {
         ZooKeeper twin = new ZooKeeper(serverAddress, 10_000, event -> {}, session.id(), session.password());
         try {
             // The session may have expired in the meantime.
-            await().atMost(BOUND).until(twin::getState, state -> state.isConnected() || !state.isAlive());
+            await().atMost(TIMEOUT).until(twin::getState, state -> state.isConnected() || !state.isAlive());
         } finally {
             twin.close();
         }
     }
 
     /** Waits until there is one master and all of these nodes, and no others, are members. */
-    Master whole(String... ids) {
-        return whole(Set.of(ids), Set.of(ids));
+    Master awaitStable(String... ids) {
+        return awaitStable(Set.of(ids), Set.of(ids));
     }
 
     /**
@@ -178,12 +178,12 @@ final class ZooKeeperFixture implements AutoCloseable {
      * @param candidates the expected election candidates; ignored if an operator appoints the master
      * @return the master at that moment; a node with a smaller id may be about to take over
      */
-    Master whole(Set<String> members, Set<String> candidates) {
+    Master awaitStable(Set<String> members, Set<String> candidates) {
         AtomicReference<String> lacks = new AtomicReference<>("not checked yet");
         AtomicReference<Master> found = new AtomicReference<>();
         try {
-            await().pollInterval(PAUSE).atMost(BOUND).until(() -> {
-                lacks.set(lacks(members, candidates, found));
+            await().pollInterval(PAUSE).atMost(TIMEOUT).until(() -> {
+                lacks.set(findMismatch(members, candidates, found));
                 return lacks.get().isEmpty();
             });
         } catch (org.awaitility.core.ConditionTimeoutException e) {
@@ -194,24 +194,26 @@ final class ZooKeeperFixture implements AutoCloseable {
 
     /** Deletes the master record, and waits until a node is master in a new epoch. */
     void changeMaster(Set<String> members, Set<String> candidates) throws Exception {
-        long epoch = whole(members, candidates).epoch();
+        long epoch = awaitStable(members, candidates).epoch();
         try {
-            eye.delete(paths.master(), -1);
+            inspector.delete(paths.master(), -1);
         } catch (KeeperException.NoNodeException e) {
             // A hand-over to a node with a smaller id is in progress, which also starts a new epoch.
         }
-        await().atMost(BOUND).until(() -> eye.exists(paths.epoch(), false).getVersion() > epoch);
-        assertThat(whole(members, candidates).epoch()).isGreaterThan(epoch);
+        await().atMost(TIMEOUT)
+                .until(() -> inspector.exists(paths.epoch(), false).getVersion() > epoch);
+        assertThat(awaitStable(members, candidates).epoch()).isGreaterThan(epoch);
     }
 
     /** Describes how the cluster differs from the expected state, or returns an empty string. */
-    private String lacks(Set<String> members, Set<String> candidates, AtomicReference<Master> found) throws Exception {
+    private String findMismatch(Set<String> members, Set<String> candidates, AtomicReference<Master> found)
+            throws Exception {
         try {
-            String mismatch = lackingMembers(members);
+            String mismatch = findMemberMismatch(members);
             if (mismatch.isEmpty()) {
-                mismatch = lackingMaster(members, found);
+                mismatch = findMasterMismatch(members, found);
             }
-            return mismatch.isEmpty() && !operated ? lackingCandidates(candidates) : mismatch;
+            return mismatch.isEmpty() && !operated ? findCandidateMismatch(candidates) : mismatch;
         } catch (KeeperException.NoNodeException e) {
             return "there is no " + e.getPath();
         } catch (KeeperException.ConnectionLossException e) {
@@ -219,14 +221,14 @@ final class ZooKeeperFixture implements AutoCloseable {
         }
     }
 
-    private String lackingMembers(Set<String> members) throws Exception {
-        Set<String> stored = new TreeSet<>(eye.getChildren(paths.members(), false));
+    private String findMemberMismatch(Set<String> members) throws Exception {
+        Set<String> stored = new TreeSet<>(inspector.getChildren(paths.members(), false));
         if (!stored.equals(members)) {
             return "members in ZooKeeper are " + stored;
         }
         for (String id : members) {
             Stat stat = new Stat();
-            Node record = RecordCodec.readNode(eye.getData(paths.member(id), false, stat))
+            Node record = RecordCodec.readNode(inspector.getData(paths.member(id), false, stat))
                     .orElseThrow();
             ZooKeeperSession session = node(id).store.session();
             if (session == null || session.id() != stat.getEphemeralOwner()) {
@@ -250,7 +252,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         return "";
     }
 
-    private String lackingMaster(Set<String> members, AtomicReference<Master> found) throws Exception {
+    private String findMasterMismatch(Set<String> members, AtomicReference<Master> found) throws Exception {
         List<TestNode> masters =
                 nodes.values().stream().filter(TestNode::isMaster).toList();
         if (masters.size() != 1) {
@@ -258,10 +260,10 @@ final class ZooKeeperFixture implements AutoCloseable {
         }
         TestNode master = masters.get(0);
         Stat stat = new Stat();
-        Master record =
-                RecordCodec.readMaster(eye.getData(paths.master(), false, stat)).orElseThrow();
+        Master record = RecordCodec.readMaster(inspector.getData(paths.master(), false, stat))
+                .orElseThrow();
         found.set(record);
-        long epoch = eye.exists(paths.epoch(), false).getVersion();
+        long epoch = inspector.exists(paths.epoch(), false).getVersion();
         ZooKeeperSession session = master.store.session();
         if (!record.is(master.node) || session == null || session.id() != stat.getEphemeralOwner()) {
             return "the record of the master is " + record;
@@ -269,10 +271,10 @@ final class ZooKeeperFixture implements AutoCloseable {
         if (record.epoch() != epoch || master.epoch() != epoch) {
             return "the epoch is " + epoch + ", that of the record " + record.epoch();
         }
-        List<MasterChange> history = RecordCodec.readHistory(eye.getData(paths.history(), false, null));
+        List<MasterChange> history = RecordCodec.readHistory(inspector.getData(paths.history(), false, null));
         for (int i = 1; i < history.size(); i++) {
             if (history.get(i).epoch() <= history.get(i - 1).epoch()) {
-                wrong.compareAndSet(null, "history " + history);
+                violation.compareAndSet(null, "history " + history);
             }
         }
         if (history.isEmpty() || history.get(history.size() - 1).epoch() != epoch) {
@@ -286,7 +288,7 @@ final class ZooKeeperFixture implements AutoCloseable {
         return "";
     }
 
-    private String lackingCandidates(Set<String> candidates) throws Exception {
+    private String findCandidateMismatch(Set<String> candidates) throws Exception {
         Map<Long, String> sessions = new LinkedHashMap<>();
         for (String id : candidates) {
             ZooKeeperSession session = node(id).store.session();
@@ -295,8 +297,8 @@ final class ZooKeeperFixture implements AutoCloseable {
             }
         }
         List<String> found = new ArrayList<>();
-        for (String child : eye.getChildren(paths.election(), false)) {
-            Stat stat = eye.exists(paths.election() + "/" + child, false);
+        for (String child : inspector.getChildren(paths.election(), false)) {
+            Stat stat = inspector.exists(paths.election() + "/" + child, false);
             found.add(stat == null ? "gone" : sessions.getOrDefault(stat.getEphemeralOwner(), "a stranger's " + child));
         }
         return found.stream()
@@ -308,8 +310,8 @@ final class ZooKeeperFixture implements AutoCloseable {
     }
 
     /** Fails if two nodes were master at the same instant or in the same epoch, or if an epoch decreased. */
-    void nothingWasWrong() {
-        assertThat(wrong.get()).as(events()).isNull();
+    void assertNoViolation() {
+        assertThat(violation.get()).as(events()).isNull();
         Map<Long, String> masterByEpoch = new LinkedHashMap<>();
         for (TestNode node : observed) {
             long last = 0;
@@ -330,12 +332,12 @@ final class ZooKeeperFixture implements AutoCloseable {
 
     private void observe() {
         while (!closed) {
-            lookForTwoMasters();
+            checkSingleMaster();
             LockSupport.parkNanos(SAMPLE_NANOS);
         }
     }
 
-    private void lookForTwoMasters() {
+    private void checkSingleMaster() {
         List<TestNode> all = observed;
         for (int i = 0; i < all.size(); i++) {
             TestNode one = all.get(i);
@@ -345,13 +347,13 @@ final class ZooKeeperFixture implements AutoCloseable {
             }
             String owner = owners.putIfAbsent(epoch, one.node.id());
             if (owner != null && !owner.equals(one.node.id())) {
-                wrong.compareAndSet(null, "epoch " + epoch + " had two masters");
+                violation.compareAndSet(null, "epoch " + epoch + " had two masters");
             }
             for (int k = 0; k < all.size(); k++) {
                 long other = k == i ? 0 : all.get(k).epoch();
                 // The first epoch is read again, which proves that both nodes were master at one instant.
                 if (other != 0 && one.epoch() == epoch && !overlapAllowed) {
-                    wrong.compareAndSet(
+                    violation.compareAndSet(
                             null,
                             one.node.id() + " in epoch " + epoch + " and "
                                     + all.get(k).node.id() + " in " + other);
@@ -368,8 +370,8 @@ final class ZooKeeperFixture implements AutoCloseable {
             stop.join();
         }
         nodes.values().forEach(TestNode::close);
-        ways.values().forEach(ZooKeeperProxy::close);
-        eye.close();
+        proxies.values().forEach(ZooKeeperProxy::close);
+        inspector.close();
         observer.join();
     }
 }

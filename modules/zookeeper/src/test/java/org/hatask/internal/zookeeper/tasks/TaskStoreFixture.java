@@ -17,18 +17,18 @@ import org.hatask.support.TestZooKeeper;
 /** Runs a ZooKeeper server, and creates task stores of one cluster that each have their own connection. */
 public final class TaskStoreFixture implements AutoCloseable {
 
-    static final Duration BOUND = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
     static final String ROOT = "/ha/test";
     static final List<byte[]> KEYS = List.of("the cluster's key for these tests".getBytes(StandardCharsets.US_ASCII));
-    static final StoreLimits PATIENT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, BOUND);
+    static final StoreLimits LONG_TIMEOUT_LIMITS = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, TIMEOUT);
 
     private final TestingServer server;
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
-    private final CuratorFramework eye;
+    private final CuratorFramework externalClient;
 
     public TaskStoreFixture() throws Exception {
         server = TestZooKeeper.start(200);
-        eye = client("127.0.0.1:" + server.getPort(), Duration.ofSeconds(30));
+        externalClient = client("127.0.0.1:" + server.getPort(), Duration.ofSeconds(30));
         open.clear();
     }
 
@@ -37,26 +37,26 @@ public final class TaskStoreFixture implements AutoCloseable {
     }
 
     /** Returns a client that does not belong to any node. */
-    CuratorFramework eye() {
-        return eye;
+    CuratorFramework externalClient() {
+        return externalClient;
     }
 
     /** Deletes all data. Closes the stores first, because they would recreate missing znodes. */
-    public void empty() throws Exception {
+    public void reset() throws Exception {
         closeNodes();
-        if (eye.checkExists().forPath("/ha") != null) {
-            eye.delete().guaranteed().deletingChildrenIfNeeded().forPath("/ha");
+        if (externalClient.checkExists().forPath("/ha") != null) {
+            externalClient.delete().guaranteed().deletingChildrenIfNeeded().forPath("/ha");
         }
     }
 
-    public TaskStore patientStore() {
-        return store(server.getPort(), PATIENT);
+    public TaskStore storeWithLongTimeout() {
+        return store(server.getPort(), LONG_TIMEOUT_LIMITS);
     }
 
     ZooKeeperTaskStore store(int port, StoreLimits limits) {
         // List the address twice, because a client that has tried all its servers pauses for a second.
         String address = "127.0.0.1:" + port;
-        CuratorFramework client = client(address + "," + address, BOUND);
+        CuratorFramework client = client(address + "," + address, TIMEOUT);
         return store(client, limits);
     }
 
@@ -98,7 +98,7 @@ public final class TaskStoreFixture implements AutoCloseable {
     @Override
     public void close() throws Exception {
         closeNodes();
-        eye.close();
+        externalClient.close();
         server.close();
     }
 }

@@ -7,22 +7,22 @@ import org.junit.jupiter.api.BeforeAll;
 
 class ZooKeeperTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
-    private static TaskStoreFixture scene;
+    private static TaskStoreFixture fixture;
 
     @BeforeAll
     static void startServer() throws Exception {
-        scene = new TaskStoreFixture();
+        fixture = new TaskStoreFixture();
     }
 
     @AfterAll
     static void stopServer() throws Exception {
-        scene.close();
+        fixture.close();
     }
 
     @Override
     protected TaskStore newStore() {
         try {
-            scene.empty();
+            fixture.reset();
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
@@ -31,6 +31,6 @@ class ZooKeeperTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
     @Override
     protected TaskStore sameStore() {
-        return scene.patientStore();
+        return fixture.storeWithLongTimeout();
     }
 }

@@ -40,11 +40,11 @@ final class ZooKeeperTaskStoreLoad {
         int tasks = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 4_000;
         int threads = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4;
         StoreLimits unlimited =
-                new StoreLimits(8 * 1024, 1_000_000, 1_000_000, 1_000_000, 1_000_000, TaskStoreFixture.BOUND);
-        try (TaskStoreFixture scene = new TaskStoreFixture()) {
-            int port = scene.server().getPort();
+                new StoreLimits(8 * 1024, 1_000_000, 1_000_000, 1_000_000, 1_000_000, TaskStoreFixture.TIMEOUT);
+        try (TaskStoreFixture fixture = new TaskStoreFixture()) {
+            int port = fixture.server().getPort();
             ZooKeeperTaskStoreLoad load = new ZooKeeperTaskStoreLoad(
-                    List.of(scene.store(port, unlimited), scene.store(port, unlimited)), tasks, threads);
+                    List.of(fixture.store(port, unlimited), fixture.store(port, unlimited)), tasks, threads);
             load.run(100); // JIT warm-up
             System.out.printf(
                     "%d tasks, %d threads, written through to the disk: %s%n",

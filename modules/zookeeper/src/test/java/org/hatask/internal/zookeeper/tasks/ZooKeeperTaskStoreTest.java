@@ -65,20 +65,20 @@ class ZooKeeperTaskStoreTest {
     private static final ZnodeLayout LAYOUT = new ZnodeLayout(TaskStoreFixture.ROOT);
     private static final SealedRecords RECORDS = new SealedRecords(TaskStoreFixture.KEYS, TaskStoreFixture.ROOT);
 
-    private TaskStoreFixture scene;
+    private TaskStoreFixture fixture;
 
-    private @Nullable ZooKeeperProxy way;
+    private @Nullable ZooKeeperProxy proxy;
 
     @BeforeEach
     void startServer() throws Exception {
-        scene = new TaskStoreFixture();
+        fixture = new TaskStoreFixture();
     }
 
     /** Closes the nodes before their proxy; otherwise each node would take a second to close. */
     @AfterEach
     void stop() throws Exception {
-        try (ZooKeeperProxy closedLast = way) {
-            scene.close();
+        try (ZooKeeperProxy closedLast = proxy) {
+            fixture.close();
         }
     }
 
@@ -90,13 +90,13 @@ class ZooKeeperTaskStoreTest {
         TaskStore late = node();
         late.register(W1.worker(), LEASE);
         submit(store, "mail", null);
-        await().atMost(TaskStoreFixture.BOUND).until(() -> late.waiting().size() == 1);
+        await().atMost(TaskStoreFixture.TIMEOUT).until(() -> late.waiting().size() == 1);
         CountDownLatch standsStill = new CountDownLatch(1);
         CountDownLatch goesOn = new CountDownLatch(1);
         late.addListener(() -> {
             if (late.waiting().size() == 2) { // The listener may still be called for the first task.
                 standsStill.countDown();
-                await().atMost(TaskStoreFixture.BOUND).until(() -> goesOn.getCount() == 0);
+                await().atMost(TaskStoreFixture.TIMEOUT).until(() -> goesOn.getCount() == 0);
             }
         });
         TaskRecord bill = submit(store, "bill", null);
@@ -107,7 +107,7 @@ class ZooKeeperTaskStoreTest {
         AtomicLong written = new AtomicLong(write());
 
         CompletableFuture<List<TaskRecord>> taken = CompletableFuture.supplyAsync(() -> late.claim(request(W1)));
-        await().atMost(TaskStoreFixture.BOUND).until(() -> write() > written.incrementAndGet());
+        await().atMost(TaskStoreFixture.TIMEOUT).until(() -> write() > written.incrementAndGet());
         goesOn.countDown();
 
         assertThat(taken.get(30, TimeUnit.SECONDS)).extracting(TaskRecord::task).containsExactly("bill");
@@ -125,7 +125,7 @@ class ZooKeeperTaskStoreTest {
                 IntStream.range(0, 40).mapToObj(i -> task(idle, "mail", null)).toList());
         List<TaskRecord> taken = new ArrayList<>();
 
-        await().atMost(TaskStoreFixture.BOUND).until(() -> {
+        await().atMost(TaskStoreFixture.TIMEOUT).until(() -> {
             if (told.getAndSet(0) > 0) {
                 taken.addAll(idle.claim(request(W1, W2.nodeId())));
             }
@@ -138,16 +138,16 @@ class ZooKeeperTaskStoreTest {
     @Test
     void whatIsTakenInAnAnswerThatGetsLostIsFoundWithItsWorker() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         store.register(W1.worker(), LEASE);
         TaskRecord task = submit(store, "mail", null);
-        way().lose(Lost.ANSWER, does -> does.contains("set " + LAYOUT.task(task.id())), false);
+        proxy().lose(Lost.ANSWER, does -> does.contains("set " + LAYOUT.task(task.id())), false);
 
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.claim(request(W1)))
                 .withMessageContaining("The operation may have been applied");
 
-        await().atMost(TaskStoreFixture.BOUND)
+        await().atMost(TaskStoreFixture.TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(store.heldBy(W1.worker())).hasSize(1));
     }
@@ -156,22 +156,22 @@ class ZooKeeperTaskStoreTest {
     void aNodeJudgesALeaseByItsOwnClockAndByTheRenewalsThatItSees() {
         AtomicLong passed = new AtomicLong();
         ZooKeeperTaskStore judge = new ZooKeeperTaskStore(
-                TaskStoreFixture.access(scene.client(address(), Duration.ofSeconds(30))),
+                TaskStoreFixture.access(fixture.client(address(), Duration.ofSeconds(30))),
                 TaskStoreFixture.KEYS,
-                TaskStoreFixture.PATIENT,
+                TaskStoreFixture.LONG_TIMEOUT_LIMITS,
                 () -> TimeUnit.MILLISECONDS.toNanos(passed.get()));
         try (judge) {
             TaskStore other = node();
             other.register("b.1", Duration.ofSeconds(10));
             other.register("b.2", Duration.ofSeconds(10));
-            await().atMost(TaskStoreFixture.BOUND).until(() -> judge.workers().size() == 2);
+            await().atMost(TaskStoreFixture.TIMEOUT).until(() -> judge.workers().size() == 2);
             passed.set(9_999);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).hasSize(2);
             other.renew("b.1", Duration.ofSeconds(10));
             // Events arrive in order, so this change is observed after the renewal.
             submit(other, "mail", null);
-            await().atMost(TaskStoreFixture.BOUND).until(() -> pending(judge).size() == 1);
+            await().atMost(TaskStoreFixture.TIMEOUT).until(() -> pending(judge).size() == 1);
             passed.set(10_000);
             judge.expire(judge.now().plusSeconds(60));
             assertThat(judge.workers()).containsExactly("b.1");
@@ -217,8 +217,8 @@ class ZooKeeperTaskStoreTest {
         store.register(W1.worker(), LEASE);
         TaskRecord waiting = submit(store, "mail", "k");
         TaskRecord leased = changed(store, submit(store, "mail", null).leasedTo(W1));
-        scene.server().restart();
-        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
+        fixture.server().restart();
+        await().atMost(TaskStoreFixture.TIMEOUT).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(waiting.id(), leased.id())))
                 .containsExactlyInAnyOrder(waiting, leased));
         assertThat(store.renew(W1.worker(), LEASE)).isTrue();
@@ -232,7 +232,7 @@ class ZooKeeperTaskStoreTest {
     @CsvSource({"REQUEST, false", "REQUEST, true", "ANSWER, false", "ANSWER, true"})
     void aSubmissionWhoseConnectionIsLostIsDoneOnce(Lost lost, boolean sessionEnds) throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         submit(store, "mail", null);
         List<TaskRecord> tasks =
                 List.of(task(store, "mail", "k1"), task(store, "mail", null), task(store, "bill", "k2"));
@@ -254,7 +254,7 @@ class ZooKeeperTaskStoreTest {
     @CsvSource({"REQUEST, false", "REQUEST, true", "ANSWER, false", "ANSWER, true"})
     void aChangeWhoseConnectionIsLostIsDoneOnce(Lost lost, boolean sessionEnds) throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         TaskRecord task = submit(store, "mail", null);
         TaskRecord second = submit(store, "mail", null);
         String set = "set " + LAYOUT.task(task.id());
@@ -274,16 +274,16 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aChangeThatIsNotDoneWhenTheConnectionIsBackIsRefusedIfAnotherCameFirst() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         TaskStore other = node();
         TaskRecord task = submit(store, "mail", null);
         CompletableFuture<SessionCredentials> lost =
-                way().lose(Lost.REQUEST, does -> does.contains("set " + LAYOUT.task(task.id())), true);
+                proxy().lose(Lost.REQUEST, does -> does.contains("set " + LAYOUT.task(task.id())), true);
         CompletableFuture<List<Boolean>> answer =
                 CompletableFuture.supplyAsync(() -> store.replace(List.of(task.leasedTo(W1))));
         lost.get(30, TimeUnit.SECONDS);
         TaskRecord cancelled = changed(other, Transitions.cancel(task, other.now()));
-        way().unblock();
+        proxy().unblock();
         assertThat(answer.get(60, TimeUnit.SECONDS)).containsExactly(false);
         assertThat(store.find(List.of(task.id()))).containsExactly(cancelled);
     }
@@ -291,20 +291,20 @@ class ZooKeeperTaskStoreTest {
     @Test
     void whatHappensWhileTheConnectionIsLostIsSeenAfterwards() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         TaskStore other = node();
         TaskRecord changes = submit(store, "mail", null);
         TaskRecord goes = changed(store, Transitions.cancel(submit(store, "mail", null), store.now()));
         store.register(W1.worker(), LEASE);
         await().until(() -> other.find(List.of(goes.id())).contains(goes));
-        way().cutAndBlock();
+        proxy().cutAndBlock();
         TaskRecord cancelled = changed(other, Transitions.cancel(changes, other.now()));
         other.prune(other.now().plusSeconds(60), 10);
         TaskRecord comes = submit(other, "mail", null);
         other.release(W1.worker());
         other.pause("bill");
-        way().unblock();
-        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> {
+        proxy().unblock();
+        await().atMost(TaskStoreFixture.TIMEOUT).ignoreExceptions().untilAsserted(() -> {
             assertThat(pending(store)).containsExactly(comes);
             assertThat(store.workers()).isEmpty();
             assertThat(store.paused()).containsExactly("bill");
@@ -314,27 +314,27 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void everythingGoesOnWhenTheSessionHasEnded() throws Exception {
-        CuratorFramework client = scene.client(address(), TaskStoreFixture.BOUND);
-        TaskStore store = scene.store(client, TaskStoreFixture.PATIENT);
+        CuratorFramework client = fixture.client(address(), TaskStoreFixture.TIMEOUT);
+        TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         TaskStore other = node();
         store.register(W1.worker(), LEASE);
         TaskRecord before = submit(store, "mail", null);
-        scene.endSession(client);
+        fixture.endSession(client);
         TaskRecord after = submit(store, "mail", null);
         assertThat(store.renew(W1.worker(), LEASE)).isTrue();
         assertThat(store.find(List.of(before.id(), after.id()))).hasSize(2);
         TaskRecord others = submit(other, "mail", null);
-        await().atMost(TaskStoreFixture.BOUND)
+        await().atMost(TaskStoreFixture.TIMEOUT)
                 .untilAsserted(() -> assertThat(pending(store)).contains(others));
     }
 
     @Test
     void aStoreWithoutZooKeeperSaysSoWithinItsPatience() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, impatient());
+        TaskStore store = fixture.store(client, shortTimeoutLimits());
         TaskRecord known = awaitSubmitted(store);
-        way().cutAndBlock();
-        await().atMost(TaskStoreFixture.BOUND)
+        proxy().cutAndBlock();
+        await().atMost(TaskStoreFixture.TIMEOUT)
                 .untilAsserted(() -> assertThatExceptionOfType(StoreUnavailableException.class)
                         .isThrownBy(() -> store.claim(request(W1)))
                         .withMessageContaining("could not claim due tasks within 2s")
@@ -344,8 +344,8 @@ class ZooKeeperTaskStoreTest {
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining("could not store task mail " + task.id())
                 .withMessageContaining("The operation had no effect");
-        way().unblock();
-        await().atMost(TaskStoreFixture.BOUND).ignoreExceptions().untilAsserted(() -> assertThat(
+        proxy().unblock();
+        await().atMost(TaskStoreFixture.TIMEOUT).ignoreExceptions().untilAsserted(() -> assertThat(
                         store.find(List.of(task.id(), known.id())))
                 .containsExactly(known));
     }
@@ -353,18 +353,18 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aSubmissionOfWhichNobodyKnowsSaysSoAndCanBeLookedUp() throws Exception {
         CuratorFramework client = lossyClient();
-        TaskStore store = scene.store(client, impatient());
+        TaskStore store = fixture.store(client, shortTimeoutLimits());
         awaitSubmitted(store);
         TaskRecord task = task(store, "mail", null);
         CompletableFuture<SessionCredentials> lost =
-                way().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
+                proxy().lose(Lost.ANSWER, does -> does.contains("create " + LAYOUT.task(task.id())), true);
         assertThatExceptionOfType(StoreUnavailableException.class)
                 .isThrownBy(() -> store.submit(List.of(task)))
                 .withMessageContaining(task.id())
                 .withMessageContaining("The operation may have been applied");
         lost.get(30, TimeUnit.SECONDS);
-        way().unblock();
-        await().atMost(TaskStoreFixture.BOUND)
+        proxy().unblock();
+        await().atMost(TaskStoreFixture.TIMEOUT)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(store.find(List.of(task.id()))).hasSize(1));
     }
@@ -372,10 +372,10 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aStoreThatIsOpenedWithoutZooKeeperWorksWhenThatHasCome() throws Exception {
         CuratorFramework client = lossyClient();
-        way().cutAndBlock();
-        TaskStore store = scene.store(client, impatient());
+        proxy().cutAndBlock();
+        TaskStore store = fixture.store(client, shortTimeoutLimits());
         assertThatExceptionOfType(StoreUnavailableException.class).isThrownBy(store::now);
-        way().unblock();
+        proxy().unblock();
         assertThat(awaitSubmitted(store).version()).isEqualTo(1);
     }
 
@@ -387,8 +387,8 @@ class ZooKeeperTaskStoreTest {
         for (int i = 0; i < 10; i++) {
             node().counts(); // All nodes detect the missing znodes and must not block each other.
         }
-        scene.eye().delete().deletingChildrenIfNeeded().forPath(LAYOUT.tasks());
-        scene.eye().delete().deletingChildrenIfNeeded().forPath(LAYOUT.keys());
+        fixture.externalClient().delete().deletingChildrenIfNeeded().forPath(LAYOUT.tasks());
+        fixture.externalClient().delete().deletingChildrenIfNeeded().forPath(LAYOUT.keys());
         TaskRecord again = submit(store, "mail", "k");
         assertThat(submit(store, "mail", "k")).isEqualTo(again);
         store.register(W1.worker(), LEASE);
@@ -412,7 +412,10 @@ class ZooKeeperTaskStoreTest {
 
     /** Writes, and returns the id of the transaction. */
     private long write() throws Exception {
-        return scene.eye().setData().forPath(TaskStoreFixture.ROOT, new byte[0]).getMzxid();
+        return fixture.externalClient()
+                .setData()
+                .forPath(TaskStoreFixture.ROOT, new byte[0])
+                .getMzxid();
     }
 
     // Invalid data
@@ -429,19 +432,21 @@ class ZooKeeperTaskStoreTest {
             TaskRecord good = submit(store, "mail", null);
             TaskRecord broken = submit(store, "mail", "k");
             TaskRecord foreign = submit(store, "mail", null);
-            scene.eye().setData().forPath(LAYOUT.task(broken.id()), "{\"id\":".getBytes(StandardCharsets.UTF_8));
-            scene.eye().setData().forPath(LAYOUT.task(foreign.id()), RECORDS.write(good));
+            fixture.externalClient()
+                    .setData()
+                    .forPath(LAYOUT.task(broken.id()), "{\"id\":".getBytes(StandardCharsets.UTF_8));
+            fixture.externalClient().setData().forPath(LAYOUT.task(foreign.id()), RECORDS.write(good));
             put("huge", new byte[1_000_000]);
             put("empty", new byte[0]);
             put("deep", "[".repeat(100_000).getBytes(StandardCharsets.UTF_8));
             put("null", "null".getBytes(StandardCharsets.UTF_8));
             put("runs-in-no-attempt", runsInNoAttempt("runs-in-no-attempt"));
             put("ordered-by-a-stranger", TaskJson.write(pending("ordered-by-a-stranger")));
-            scene.eye().create().forPath(LAYOUT.bucketPath("00") + "/-in-another-bucket-", new byte[0]);
-            scene.eye().create().forPath(LAYOUT.pausedTask("x") + "%", new byte[0]);
-            scene.eye().create().forPath(LAYOUT.task(good.id()) + "/child", new byte[0]);
-            scene.eye().create().forPath(LAYOUT.worker("no-number"), "?".getBytes(StandardCharsets.UTF_8));
-            await().atMost(TaskStoreFixture.BOUND)
+            fixture.externalClient().create().forPath(LAYOUT.bucketPath("00") + "/-in-another-bucket-", new byte[0]);
+            fixture.externalClient().create().forPath(LAYOUT.pausedTask("x") + "%", new byte[0]);
+            fixture.externalClient().create().forPath(LAYOUT.task(good.id()) + "/child", new byte[0]);
+            fixture.externalClient().create().forPath(LAYOUT.worker("no-number"), "?".getBytes(StandardCharsets.UTF_8));
+            await().atMost(TaskStoreFixture.TIMEOUT)
                     .untilAsserted(() -> assertThat(store.counts().unreadable()).isEqualTo(8));
             TaskStore next = node();
             for (TaskStore each : List.of(store, next)) {
@@ -460,9 +465,9 @@ class ZooKeeperTaskStoreTest {
             }
             assertThat(changed(store, Transitions.cancel(good, store.now())).state())
                     .isEqualTo(TaskState.CANCELLED);
-            scene.eye().setData().forPath(LAYOUT.task(broken.id()), RECORDS.write(broken));
-            scene.eye().delete().forPath(LAYOUT.task("huge"));
-            await().atMost(TaskStoreFixture.BOUND)
+            fixture.externalClient().setData().forPath(LAYOUT.task(broken.id()), RECORDS.write(broken));
+            fixture.externalClient().delete().forPath(LAYOUT.task("huge"));
+            await().atMost(TaskStoreFixture.TIMEOUT)
                     .untilAsserted(() -> assertThat(store.counts().unreadable()).isEqualTo(6));
             assertThat(pending(store)).extracting(TaskRecord::id).containsExactly(broken.id());
             assertThat(logged.list.stream()
@@ -490,7 +495,7 @@ class ZooKeeperTaskStoreTest {
     @Test
     void aTaskThatMayNotBeReadIsLeftAsideAndTheOthersGoOn() throws Exception {
         TaskRecord good = submit(node(), "mail", null);
-        scene.eye()
+        fixture.externalClient()
                 .create()
                 .withACL(List.of(new ACL(ZooDefs.Perms.ALL, new Id("digest", "x:" + "A".repeat(27) + "="))))
                 .forPath(LAYOUT.task("foreign"), new byte[0]);
@@ -503,7 +508,7 @@ class ZooKeeperTaskStoreTest {
             assertThat(changed(next, Transitions.cancel(good, next.now())).state())
                     .isEqualTo(TaskState.CANCELLED);
         } finally {
-            scene.eye().delete().forPath(LAYOUT.task("foreign"));
+            fixture.externalClient().delete().forPath(LAYOUT.task("foreign"));
         }
     }
 
@@ -544,7 +549,7 @@ class ZooKeeperTaskStoreTest {
     void aKeyWhoseTaskIsGoneStandsForNothing() throws Exception {
         TaskStore store = node();
         TaskRecord first = submit(store, "mail", "k");
-        scene.eye().delete().forPath(LAYOUT.task(first.id()));
+        fixture.externalClient().delete().forPath(LAYOUT.task(first.id()));
         TaskRecord second = submit(store, "mail", "k");
         assertThat(second.id()).isNotEqualTo(first.id());
         assertThat(submit(store, "mail", "k")).isEqualTo(second);
@@ -554,8 +559,8 @@ class ZooKeeperTaskStoreTest {
     void ofALargeSubmissionThatIsRefusedHalfwayNobodySaysThatNothingIsKept() throws Exception {
         TaskStore store = node();
         TaskRecord broken = submit(store, "mail", "k");
-        scene.eye().setData().forPath(LAYOUT.task(broken.id()), new byte[0]);
-        await().atMost(TaskStoreFixture.BOUND).until(() -> store.counts().unreadable() == 1);
+        fixture.externalClient().setData().forPath(LAYOUT.task(broken.id()), new byte[0]);
+        await().atMost(TaskStoreFixture.TIMEOUT).until(() -> store.counts().unreadable() == 1);
         List<TaskRecord> tasks = IntStream.range(0, 200)
                 .mapToObj(i -> task(store, "mail", i == 199 ? "k" : null))
                 .toList();
@@ -572,7 +577,7 @@ class ZooKeeperTaskStoreTest {
         for (String cluster : List.of("one", "two")) {
             ZooKeeperStore clients = new ZooKeeperStore(new ZooKeeperSettings(
                     cluster,
-                    "127.0.0.1:" + scene.server().getPort(),
+                    "127.0.0.1:" + fixture.server().getPort(),
                     Duration.ofSeconds(3),
                     Duration.ofMillis(200),
                     Duration.ofSeconds(1),
@@ -581,7 +586,10 @@ class ZooKeeperTaskStoreTest {
                     null));
             try (clients;
                     ZooKeeperTaskStore store = new ZooKeeperTaskStore(
-                            clients.access(), TaskStoreFixture.KEYS, TaskStoreFixture.PATIENT, System::nanoTime)) {
+                            clients.access(),
+                            TaskStoreFixture.KEYS,
+                            TaskStoreFixture.LONG_TIMEOUT_LIMITS,
+                            System::nanoTime)) {
                 clients.start();
                 assertThat(submit(store, "mail", null).version()).isEqualTo(1);
             }
@@ -592,8 +600,8 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void noMoreThanSoManyTasksAreOpen() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 10, 10, 100, 1_000, TaskStoreFixture.BOUND);
-        TaskStore store = scene.store(scene.server().getPort(), limits);
+        StoreLimits limits = new StoreLimits(8 * 1024, 10, 10, 100, 1_000, TaskStoreFixture.TIMEOUT);
+        TaskStore store = fixture.store(fixture.server().getPort(), limits);
         List<TaskRecord> tasks = store.submit(
                 IntStream.range(0, 10).mapToObj(i -> task(store, "mail", null)).toList());
         assertThatExceptionOfType(TaskStoreException.class)
@@ -607,8 +615,8 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void theOldestThatHaveEndedAreForgottenWhenThereAreTooMany() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 10, 3, 100, 1_000, TaskStoreFixture.BOUND);
-        TaskStore store = scene.store(scene.server().getPort(), limits);
+        StoreLimits limits = new StoreLimits(8 * 1024, 10, 3, 100, 1_000, TaskStoreFixture.TIMEOUT);
+        TaskStore store = fixture.store(fixture.server().getPort(), limits);
         List<TaskRecord> tasks = store.submit(IntStream.range(0, 8)
                 .mapToObj(i -> task(store, "mail", "k" + i))
                 .toList());
@@ -625,8 +633,8 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     void whoSubmitsTooManyIsToldToChooseAnotherStore() {
-        StoreLimits limits = new StoreLimits(8 * 1024, 1_000, 10, 1, 5, TaskStoreFixture.BOUND);
-        TaskStore store = scene.store(scene.server().getPort(), limits);
+        StoreLimits limits = new StoreLimits(8 * 1024, 1_000, 10, 1, 5, TaskStoreFixture.TIMEOUT);
+        TaskStore store = fixture.store(fixture.server().getPort(), limits);
         assertThatExceptionOfType(TaskStoreException.class)
                 .isThrownBy(() -> store.submit(IntStream.range(0, 100)
                         .mapToObj(i -> task(store, "mail", null))
@@ -703,7 +711,7 @@ class ZooKeeperTaskStoreTest {
     // Helpers
 
     private TaskStore node() {
-        return scene.patientStore();
+        return fixture.storeWithLongTimeout();
     }
 
     /** Creates a request for all task names of this class. */
@@ -722,10 +730,10 @@ class ZooKeeperTaskStoreTest {
     }
 
     private String address() {
-        return "127.0.0.1:" + scene.server().getPort();
+        return "127.0.0.1:" + fixture.server().getPort();
     }
 
-    private static StoreLimits impatient() {
+    private static StoreLimits shortTimeoutLimits() {
         return new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(2));
     }
 
@@ -737,13 +745,13 @@ class ZooKeeperTaskStoreTest {
 
     /** Creates a client that connects through the proxy. */
     private CuratorFramework lossyClient() {
-        way = new ZooKeeperProxy(scene.server().getPort(), "");
-        String address = "127.0.0.1:" + way.port();
-        return scene.client(address + "," + address, TaskStoreFixture.BOUND);
+        proxy = new ZooKeeperProxy(fixture.server().getPort(), "");
+        String address = "127.0.0.1:" + proxy.port();
+        return fixture.client(address + "," + address, TaskStoreFixture.TIMEOUT);
     }
 
-    private ZooKeeperProxy way() {
-        return java.util.Objects.requireNonNull(way);
+    private ZooKeeperProxy proxy() {
+        return java.util.Objects.requireNonNull(proxy);
     }
 
     private interface Action<T> {
@@ -754,18 +762,18 @@ class ZooKeeperTaskStoreTest {
     private <T> T losing(
             Predicate<List<String>> which, Lost lost, boolean sessionEnds, CuratorFramework client, Action<T> action)
             throws Exception {
-        CompletableFuture<SessionCredentials> sprung = way().lose(lost, which, sessionEnds);
+        CompletableFuture<SessionCredentials> sprung = proxy().lose(lost, which, sessionEnds);
         CompletableFuture<T> result = CompletableFuture.supplyAsync(action::run);
         sprung.get(30, TimeUnit.SECONDS);
         if (sessionEnds) {
-            scene.endSession(client);
-            way().unblock();
+            fixture.endSession(client);
+            proxy().unblock();
         }
         return result.get(60, TimeUnit.SECONDS);
     }
 
     private void put(String id, byte[] content) throws Exception {
-        scene.eye().create().forPath(LAYOUT.task(id), content);
+        fixture.externalClient().create().forPath(LAYOUT.task(id), content);
     }
 
     private static TaskRecord submit(TaskStore store, String name, @Nullable String key) {
