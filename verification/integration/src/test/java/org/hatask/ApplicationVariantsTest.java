@@ -106,18 +106,18 @@ class ApplicationVariantsTest {
     void anApplicationThatIsRestartedWithNewClassesIsANodeLikeBefore() throws Exception {
         nodes.start("a");
         restarted("b");
-        nodes.lead("a");
+        nodes.makeMaster("a");
         assertThat(packer("a").call()).isEqualTo("tea packed by b");
-        nodes.lead("b");
+        nodes.makeMaster("b");
         assertThat(packer("b").call()).isEqualTo("tea packed by a");
         Class<?> before = nodes.node("b").getType("desk");
 
         nodes.stop("b");
         restarted("b");
 
-        nodes.lead("a");
+        nodes.makeMaster("a");
         assertThat(packer("a").call()).isEqualTo("tea packed by b");
-        nodes.lead("b");
+        nodes.makeMaster("b");
         assertThat(packer("b").call()).isEqualTo("tea packed by a");
         assertThat(nodes.node("b").getType("desk")).isNotEqualTo(before);
     }

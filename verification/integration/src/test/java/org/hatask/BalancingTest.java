@@ -38,7 +38,7 @@ import org.springframework.context.annotation.Configuration;
  * Strategies between nodes that live: n1 only calls; n2 has one thread, room for one more call and double weight; n3 stands in
  * another zone.
  */
-@HaClusterTest(nodes = 0, classes = BalancingTest.Application.class, properties = TestNodes.PATIENT_LINKS)
+@HaClusterTest(nodes = 0, classes = BalancingTest.Application.class, properties = TestNodes.LONG_CONNECT_TIMEOUT)
 @Timeout(120)
 class BalancingTest {
 

@@ -145,7 +145,7 @@ class BrokenConnectionTest {
                 Desk.LATCHES.computeIfAbsent(name, key -> new CountDownLatch(1)).countDown());
 
         for (int i = 0; i < names.size(); i++) {
-            assertThat(results.get(i)).succeedsWithin(TestNodes.PATIENCE).isEqualTo(names.get(i) + " done");
+            assertThat(results.get(i)).succeedsWithin(TestNodes.TIMEOUT).isEqualTo(names.get(i) + " done");
             assertThat(Desk.RUNS.get(names.get(i))).isOne();
         }
     }
@@ -176,10 +176,10 @@ class BrokenConnectionTest {
                     CALLERS));
         }
 
-        callers.forEach(caller -> assertThat(caller).succeedsWithin(TestNodes.PATIENCE.multipliedBy(3)));
+        callers.forEach(caller -> assertThat(caller).succeedsWithin(TestNodes.TIMEOUT.multipliedBy(3)));
         allDone.countDown();
 
-        assertThat(cutting).succeedsWithin(TestNodes.PATIENCE);
+        assertThat(cutting).succeedsWithin(TestNodes.TIMEOUT);
         assertThat(Desk.RUNS.entrySet())
                 .filteredOn(run -> run.getKey().startsWith("call "))
                 .hasSize(calls.get())

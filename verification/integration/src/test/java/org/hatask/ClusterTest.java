@@ -34,7 +34,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Calls between three nodes that live: where they go, what comes back. */
-@HaClusterTest(classes = ClusterTest.Application.class, properties = TestNodes.PATIENT_LINKS)
+@HaClusterTest(classes = ClusterTest.Application.class, properties = TestNodes.LONG_CONNECT_TIMEOUT)
 @Timeout(120)
 class ClusterTest {
 
@@ -291,7 +291,7 @@ class ClusterTest {
 
         caller.interrupt();
 
-        assertThat(thrown).succeedsWithin(TestNodes.PATIENCE).isInstanceOf(CancellationException.class);
+        assertThat(thrown).succeedsWithin(TestNodes.TIMEOUT).isInstanceOf(CancellationException.class);
         await().until(() -> Desk.RUNS.contains("let go interrupted-caller"));
     }
 

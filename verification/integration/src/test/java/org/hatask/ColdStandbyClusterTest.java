@@ -179,13 +179,13 @@ class ColdStandbyClusterTest {
         awaitPrimary(nodes, "n1", "n2");
         assertThat(status(nodes, "n2").state()).isEqualTo(StandbyState.STANDBY);
 
-        assertThat(Operator.order(nodes.node("n1").context(), CommandKind.PROMOTE, "n2")
+        assertThat(Operator.execute(nodes.node("n1").context(), CommandKind.PROMOTE, "n2")
                         .result())
                 .isEqualTo(CommandResult.DONE);
         awaitPrimary(nodes, "n2", "n1");
 
         WITHOUT_LINE.add("n1");
-        OperatorAction failed = Operator.order(nodes.node("n2").context(), CommandKind.PROMOTE, "n1");
+        OperatorAction failed = Operator.execute(nodes.node("n2").context(), CommandKind.PROMOTE, "n1");
         assertThat(failed.result()).isEqualTo(CommandResult.FAILED);
         assertThat(failed.message()).contains("'feed'", "no line to the exchange");
         awaitPrimary(nodes, "n2", "n1");
@@ -195,7 +195,7 @@ class ColdStandbyClusterTest {
         });
 
         WITHOUT_LINE.clear();
-        assertThat(Operator.order(nodes.node("n2").context(), CommandKind.PROMOTE, "n1")
+        assertThat(Operator.execute(nodes.node("n2").context(), CommandKind.PROMOTE, "n1")
                         .result())
                 .isEqualTo(CommandResult.DONE);
         awaitPrimary(nodes, "n1", "n2");

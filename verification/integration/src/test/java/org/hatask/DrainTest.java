@@ -172,7 +172,7 @@ class DrainTest {
         HaTestNode node = cluster.node(owner);
 
         CompletableFuture<OperatorAction> drain =
-                inBackground(() -> Operator.order(node.context(), OperatorAction.CommandKind.DRAIN, owner));
+                inBackground(() -> Operator.execute(node.context(), OperatorAction.CommandKind.DRAIN, owner));
         await().until(node.bean(TaskExecutor.class).drains()::isActive);
 
         assertThat(desk.group(List.of())).isEqualTo(owner);
@@ -186,14 +186,14 @@ class DrainTest {
         CompletableFuture<String> call = waiting(() -> desk.worker(List.of("wait", "master", "worker")));
         HaTestNode master = cluster.node("n2");
 
-        Operator.order(master.context(), OperatorAction.CommandKind.DRAIN, "n1");
+        Operator.execute(master.context(), OperatorAction.CommandKind.DRAIN, "n1");
         ClusterState state = cluster.node("n1").bean(ClusterState.class);
         await().until(() -> state.view().self().state() == NodeState.DRAINED);
         CompletableFuture<String> other = inBackground(() -> desk.worker(List.of()));
 
         assertFinishes(call, "n1 n2 n1");
         assertThat(other).isNotDone();
-        Operator.order(master.context(), OperatorAction.CommandKind.RESUME, "n1");
+        Operator.execute(master.context(), OperatorAction.CommandKind.RESUME, "n1");
         assertThat(other).succeedsWithin(SOON);
     }
 

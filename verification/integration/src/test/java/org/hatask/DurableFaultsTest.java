@@ -259,8 +259,8 @@ class DurableFaultsTest {
                 .get(HaReport.TaskCategory.DURABLE)));
         for (FlakyStore line : LINES.values()) {
             // Whose claims had failed says after the first good one that this is over, so before the second.
-            Claiming.set(line, NetworkState.CONNECTED);
-            Claiming.set(line, NetworkState.CONNECTED);
+            ClaimFaults.set(line, NetworkState.CONNECTED);
+            ClaimFaults.set(line, NetworkState.CONNECTED);
         }
         int before = output.toString().length();
 
@@ -297,7 +297,7 @@ class DurableFaultsTest {
 
     @Test
     void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
-        LINES.values().forEach(line -> Claiming.set(line, NetworkState.RESPONSES_LOST));
+        LINES.values().forEach(line -> ClaimFaults.set(line, NetworkState.RESPONSES_LOST));
         String id =
                 nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
@@ -333,7 +333,7 @@ class DurableFaultsTest {
     @Test
     void whatFailedOnANodeIsLeftToOthersForAWhileAndThenMadeThere() {
         LINES.forEach((node, line) ->
-                Claiming.set(line, node.equals("n1") ? NetworkState.CONNECTED : NetworkState.DISCONNECTED));
+                ClaimFaults.set(line, node.equals("n1") ? NetworkState.CONNECTED : NetworkState.DISCONNECTED));
 
         String id = nodes.node("n1").bean(HaTasks.class).submit("desk.second").id();
 

@@ -2,7 +2,7 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.hatask.TestNodes.PATIENCE;
+import static org.hatask.TestNodes.TIMEOUT;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +143,7 @@ class DurableMastersTest {
     }
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
-        return future.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test

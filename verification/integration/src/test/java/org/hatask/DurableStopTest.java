@@ -172,7 +172,7 @@ class DurableStopTest {
     /** Both tasks are there for the other node alone, which is in the midst of taking them. */
     private void submitToBeHeld(Moment moment, String trade) {
         nodes.add(STOPS);
-        Claiming.set(LINES.get(STAYS), NetworkState.DISCONNECTED);
+        ClaimFaults.set(LINES.get(STAYS), NetworkState.DISCONNECTED);
         CLAIMS.get(STOPS).hold(moment);
         if (moment == Moment.BEFORE_THE_DATABASE_HEARS_OF_IT) {
             // One that was on its way already would take what is submitted now.

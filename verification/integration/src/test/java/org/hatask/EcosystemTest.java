@@ -90,8 +90,8 @@ class EcosystemTest {
     void start() throws Exception {
         nodes = new TestNodes(
                 Application.class,
-                TestNodes.EVERYTHING,
-                TestNodes.PATIENT_LINKS,
+                TestNodes.ALL_AUTO_CONFIGURATIONS,
+                TestNodes.LONG_CONNECT_TIMEOUT,
                 EXPOSED,
                 "management.health.circuitbreakers.enabled=true",
                 "resilience4j.circuitbreaker.configs.default.register-health-indicator=true",

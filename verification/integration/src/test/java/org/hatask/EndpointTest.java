@@ -59,7 +59,7 @@ class EndpointTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestNodes(Application.class, TestNodes.PATIENT_LINKS).startAll("n1", "n2");
+        nodes = new TestNodes(Application.class, TestNodes.LONG_CONNECT_TIMEOUT).startAll("n1", "n2");
     }
 
     @AfterAll

@@ -173,12 +173,12 @@ class FullHeapTest {
 
     /** Moves the mastership away from the small node and back, which needs its session, its watches and its election. */
     private static boolean leadsAndRunsTasks(ConfigurableApplicationContext other) throws Exception {
-        Operator.order(other, OperatorAction.CommandKind.PROMOTE, "n2");
+        Operator.execute(other, OperatorAction.CommandKind.PROMOTE, "n2");
         Work work = other.getBean(Work.class);
         if (!work.direct().equals("n2")) {
             return false;
         }
-        Operator.order(other, OperatorAction.CommandKind.PROMOTE, "n1");
+        Operator.execute(other, OperatorAction.CommandKind.PROMOTE, "n1");
         return work.direct().equals("n1")
                 && work.durable().get(20, TimeUnit.SECONDS).equals("n1");
     }

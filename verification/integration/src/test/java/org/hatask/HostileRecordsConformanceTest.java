@@ -300,9 +300,9 @@ abstract class HostileRecordsConformanceTest {
         if (!wrong.place().equals("assigned")) {
             return;
         }
-        assertThat(nodes.order("n1", OperatorAction.CommandKind.DRAIN, "n2").result())
+        assertThat(nodes.execute("n1", OperatorAction.CommandKind.DRAIN, "n2").result())
                 .isEqualTo(OperatorAction.CommandResult.DONE);
-        assertThat(nodes.order("n2", OperatorAction.CommandKind.RESUME, "n2").result())
+        assertThat(nodes.execute("n2", OperatorAction.CommandKind.RESUME, "n2").result())
                 .isEqualTo(OperatorAction.CommandResult.DONE);
         // What the next case overwrites before a node has read it, that node cannot know.
         await().until(() -> Stream.of("n1", "n2")
@@ -314,8 +314,8 @@ abstract class HostileRecordsConformanceTest {
     @ParameterizedTest
     @ValueSource(strings = {"n2", "n1"})
     void withAllOfItThereAnOperatorIsObeyedAndTheLogIsQuietAgain(String next) {
-        nodes.lead(next.equals("n1") ? "n2" : "n1");
-        OperatorAction promotion = nodes.order("n1", OperatorAction.CommandKind.PROMOTE, next);
+        nodes.makeMaster(next.equals("n1") ? "n2" : "n1");
+        OperatorAction promotion = nodes.execute("n1", OperatorAction.CommandKind.PROMOTE, next);
         assertThat(promotion.result()).as(promotion.message()).isEqualTo(OperatorAction.CommandResult.DONE);
         callsGoOn();
         assertThat(nodes.masterId()).isEqualTo(next);

@@ -267,7 +267,7 @@ class LifecycleTest {
         nodes.node(other).bean(Membership.class).close();
 
         await().until(() -> Desk.HELD.contains("let go"));
-        assertThat(call).failsWithin(TestNodes.PATIENCE).withThrowableThat().withCauseInstanceOf(HaException.class);
+        assertThat(call).failsWithin(TestNodes.TIMEOUT).withThrowableThat().withCauseInstanceOf(HaException.class);
     }
 
     @Test

@@ -23,7 +23,7 @@ public final class Operator {
     }
 
     /** Submits an operator command on a node and waits for the command to finish. */
-    public static OperatorAction order(ApplicationContext at, OperatorAction.CommandKind kind, String node) {
+    public static OperatorAction execute(ApplicationContext at, OperatorAction.CommandKind kind, String node) {
         return at.getBean(CommandHandler.class)
                 .submit(new CommandHandler.Command(kind, node, null, "alice", "test"))
                 .join();

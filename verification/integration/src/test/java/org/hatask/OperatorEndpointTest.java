@@ -206,7 +206,7 @@ class OperatorEndpointTest {
 
     @Test
     void whoLeadsHowMuchOfAGroupIsShownAndWhoLeadsEachPartition() throws Exception {
-        await().atMost(TestNodes.PATIENCE).untilAsserted(() -> {
+        await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> {
             JsonNode accounts = get("n1", "/actuator/ha/groups").path("groups").path(0);
             assertThat(accounts.path("name").asText()).isEqualTo("accounts");
             assertThat(accounts.path("partitions").asInt()).isEqualTo(12);

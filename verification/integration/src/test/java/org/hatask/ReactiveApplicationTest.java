@@ -95,7 +95,7 @@ class ReactiveApplicationTest {
                         "ha.topology=primary-backup",
                         "ha.standby=cold")
                 .startAll("n1", "n2");
-        nodes.lead("n1");
+        nodes.makeMaster("n1");
     }
 
     @AfterAll
@@ -129,9 +129,9 @@ class ReactiveApplicationTest {
         assertThat(get("n1", path)).isIn("n1", "marked");
         assertThat(get("n2", path)).isEqualTo("503");
 
-        nodes.order("n1", CommandKind.PROMOTE, "n2");
+        nodes.execute("n1", CommandKind.PROMOTE, "n2");
         assertThat(get("n2", path)).isIn("n2", "marked");
         await().until(() -> get("n1", path).equals("503"));
-        nodes.lead("n1");
+        nodes.makeMaster("n1");
     }
 }

@@ -197,6 +197,6 @@ class RenameTest {
     }
 
     private static ConditionFactory patiently() {
-        return await().atMost(TestNodes.PATIENCE);
+        return await().atMost(TestNodes.TIMEOUT);
     }
 }

@@ -147,14 +147,14 @@ class SchedulesTest {
     void aLongRunHoldsUpNothingButItsOwnNextOne() {
         HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         schedules.put("take-inventory", "all", Timing.atRate(Duration.ofSeconds(1)));
-        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 0);
+        await().atMost(TestNodes.TIMEOUT).until(() -> INVENTORIES.get() > 0);
         int before = RUNS.size();
 
-        await().atMost(TestNodes.PATIENCE).until(() -> RUNS.size() >= before + 3);
+        await().atMost(TestNodes.TIMEOUT).until(() -> RUNS.size() >= before + 3);
         assertThat(INVENTORIES).hasValue(1);
 
         LAST_ARTICLE.countDown();
-        await().atMost(TestNodes.PATIENCE).until(() -> INVENTORIES.get() > 2);
+        await().atMost(TestNodes.TIMEOUT).until(() -> INVENTORIES.get() > 2);
         schedules.remove("take-inventory", "all");
     }
 

@@ -114,7 +114,7 @@ class SpringSchedulingTest {
     @BeforeAll
     static void start() {
         node = TestNodes.application(Application.class)
-                .properties("ha.enabled=false", TestNodes.EVERYTHING)
+                .properties("ha.enabled=false", TestNodes.ALL_AUTO_CONFIGURATIONS)
                 .run();
     }
 
@@ -125,7 +125,7 @@ class SpringSchedulingTest {
 
     @Test
     void runsThatSpringFiresHaveTheirPlannedTime() {
-        await().atMost(TestNodes.PATIENCE).until(() -> REPORTS.size() >= 2 && !ARCHIVES.isEmpty());
+        await().atMost(TestNodes.TIMEOUT).until(() -> REPORTS.size() >= 2 && !ARCHIVES.isEmpty());
 
         assertThat(REPORTS.get(0).orElseThrow().getNano()).isZero();
         assertThat(REPORTS.get(1)).as("the retry").isEqualTo(REPORTS.get(0));
@@ -142,7 +142,7 @@ class SpringSchedulingTest {
                 .extracting(task -> task.getRunnable().getTarget())
                 .contains(Shop.class.getName() + ".tick", Reception.class.getName() + ".receive");
         MeterRegistry meters = node.getBean(MeterRegistry.class);
-        await().atMost(TestNodes.PATIENCE).untilAsserted(() -> assertThat(meters.find("tasks.scheduled.execution")
+        await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> assertThat(meters.find("tasks.scheduled.execution")
                         .tag("code.function", "tick")
                         .tag("outcome", "SUCCESS")
                         .timer())
@@ -151,7 +151,7 @@ class SpringSchedulingTest {
 
     @Test
     void whoeverHandsATaskToSpringsSchedulerIsToldThatEachNodeRunsIt(CapturedOutput output) {
-        await().atMost(TestNodes.PATIENCE).untilAsserted(() -> assertThat(output)
+        await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> assertThat(output)
                 .contains("Task count-stock is called by Spring's TaskScheduler"));
 
         assertThat(output).doesNotContain("Task tick is called", "Task greet is called");

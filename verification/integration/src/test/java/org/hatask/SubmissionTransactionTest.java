@@ -388,12 +388,12 @@ class SubmissionTransactionTest {
             for (int i = 0; i < futures.size(); i++) {
                 CompletableFuture<Object> end = futures.get(i).handle((value, error) -> error == null ? value : error);
                 if (i < row.stored()) {
-                    assertThat(end).as(name).succeedsWithin(TestNodes.PATIENCE).isEqualTo("text");
+                    assertThat(end).as(name).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("text");
                 } else if (isJdbc() && !end.isDone() && setup != Setup.POOL) {
                     // After an unknown outcome the node polls for the task for some seconds. One setup waits for that.
                     assertThat(name).containsAnyOf("failing commit", "broken connection");
                 } else {
-                    assertThat(end).as(name).succeedsWithin(TestNodes.PATIENCE).isInstanceOf(HaException.class);
+                    assertThat(end).as(name).succeedsWithin(TestNodes.TIMEOUT).isInstanceOf(HaException.class);
                 }
             }
         }

@@ -35,7 +35,7 @@ import org.springframework.security.crypto.password.NoOpPasswordEncoder;
 public final class TestNodes implements AutoCloseable {
 
     /** Long enough for any election on a busy machine. */
-    public static final Duration PATIENCE = Duration.ofSeconds(30);
+    public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** Sets the cluster's key, so that no test creates a key file in the home directory. */
     public static final String KEY = "ha.security.key=F/zHe+TieDOBbeqnl1cGavDvMQzHFqXdPvEvlWY/9Uk=";
@@ -44,19 +44,20 @@ public final class TestNodes implements AutoCloseable {
      * Extends the connect timeout for tests that count attempts per node. A JVM's first link is slow, so calls would go
      * elsewhere.
      */
-    public static final String PATIENT_LINKS = "ha.link.connect-timeout=20s";
+    public static final String LONG_CONNECT_TIMEOUT = "ha.link.connect-timeout=20s";
 
     /** Enables metrics, tracing, HTTP clients and the whole actuator. */
-    public static final String EVERYTHING = Boot.NO_DATABASE;
+    public static final String ALL_AUTO_CONFIGURATIONS = Boot.NO_DATABASE;
 
     /** Matches auto-configurations that few tests need and that would slow down the start of all others. */
     private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
             + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
             + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*");
 
-    private static final String LEAN = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-            .filter(SELDOM_NEEDED.asMatchPredicate())
-            .collect(Collectors.joining(",", "spring.autoconfigure.exclude=", ""));
+    private static final String EXCLUDE_SELDOM_NEEDED =
+            ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+                    .filter(SELDOM_NEEDED.asMatchPredicate())
+                    .collect(Collectors.joining(",", "spring.autoconfigure.exclude=", ""));
 
     private final Class<?> application;
     private final List<String> properties;
@@ -76,13 +77,13 @@ public final class TestNodes implements AutoCloseable {
     public static SpringApplicationBuilder application(Class<?> application) {
         return new SpringApplicationBuilder(application)
                 .bannerMode(Banner.Mode.OFF)
-                .initializers(context -> context.addBeanFactoryPostProcessor(TestNodes::spareTheProcessor))
+                .initializers(context -> context.addBeanFactoryPostProcessor(TestNodes::disableSlowFeatures))
                 .properties(
                         "server.port=0",
                         "spring.application.name=test",
                         "spring.jmx.enabled=false",
                         "management.tracing.enabled=false",
-                        LEAN);
+                        EXCLUDE_SELDOM_NEEDED);
     }
 
     /**
@@ -90,7 +91,7 @@ public final class TestNodes implements AutoCloseable {
      * start.
      */
     @SuppressWarnings("deprecation")
-    private static void spareTheProcessor(ConfigurableListableBeanFactory beans) {
+    private static void disableSlowFeatures(ConfigurableListableBeanFactory beans) {
         beans.registerSingleton("passwords", NoOpPasswordEncoder.getInstance());
         Stream.of(beans.getBeanDefinitionNames())
                 .filter(name -> name.contains("MixinModule"))
@@ -180,17 +181,17 @@ public final class TestNodes implements AutoCloseable {
     }
 
     /** Submits an operator command on a node and waits for the command to finish. */
-    public OperatorAction order(String at, OperatorAction.CommandKind kind, String node) {
-        return Operator.order(node(at), kind, node);
+    public OperatorAction execute(String at, OperatorAction.CommandKind kind, String node) {
+        return Operator.execute(node(at), kind, node);
     }
 
     /**
      * Makes the node master, with a promote command if necessary. The initial master depends on the election strategy, and with
      * {@code lowest-node-id} that master may be about to hand over to a lower id.
      */
-    public void lead(String id) {
+    public void makeMaster(String id) {
         if (!mastership(id).isHeld()) {
-            order(id, OperatorAction.CommandKind.PROMOTE, id);
+            execute(id, OperatorAction.CommandKind.PROMOTE, id);
         }
         await().until(() -> mastership(id).isHeld()
                 && nodes.values().stream().allMatch(context -> context.getBean(HaCluster.class)

@@ -90,7 +90,7 @@ class TopologiesTest {
     }
 
     private static void order(HaTestCluster nodes, String at, CommandKind kind, String node) {
-        assertThat(Operator.order(nodes.node(at).context(), kind, node).result())
+        assertThat(Operator.execute(nodes.node(at).context(), kind, node).result())
                 .isEqualTo(CommandResult.DONE);
     }
 
@@ -167,7 +167,7 @@ class TopologiesTest {
             done.clear();
             await().until(() -> done.size() > 20);
             long begin = System.nanoTime();
-            assertThat(nodes.order("n2", CommandKind.PROMOTE, next).result()).isEqualTo(CommandResult.DONE);
+            assertThat(nodes.execute("n2", CommandKind.PROMOTE, next).result()).isEqualTo(CommandResult.DONE);
             System.out.println("promotion under load " + (System.nanoTime() - begin) / 1_000_000 + " ms");
             await().until(() -> done.contains(next));
         }

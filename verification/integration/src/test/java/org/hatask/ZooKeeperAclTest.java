@@ -70,8 +70,8 @@ class ZooKeeperAclTest {
     @Test
     void withoutTheCredentialsNothingOfTheClusterCanBeReadWrittenOrDeleted() throws Exception {
         nodes = new TestNodes(Application.class, "ha.zookeeper.auth=" + CREDENTIALS).startAll("n1", "n2");
-        nodes.lead("n1");
-        assertThat(nodes.order("n1", OperatorAction.CommandKind.PROMOTE, "n2").result())
+        nodes.makeMaster("n1");
+        assertThat(nodes.execute("n1", OperatorAction.CommandKind.PROMOTE, "n2").result())
                 .isEqualTo(OperatorAction.CommandResult.DONE);
         ZooKeeper owner = client(CREDENTIALS);
         List<String> paths = all(owner, "/ha/test");

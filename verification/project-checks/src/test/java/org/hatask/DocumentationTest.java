@@ -87,7 +87,7 @@ class DocumentationTest {
         for (Path page : Documentation.pages()) {
             for (String link : all(LINK, Files.readString(page))) {
                 links++;
-                if (!leadsSomewhere(page, link)) {
+                if (!targetExists(page, link)) {
                     broken.add(ROOT.relativize(page) + ": " + link);
                 }
             }
@@ -97,7 +97,7 @@ class DocumentationTest {
         assertThat(broken).isEmpty();
     }
 
-    private static boolean leadsSomewhere(Path page, String link) throws IOException {
+    private static boolean targetExists(Path page, String link) throws IOException {
         int hash = link.indexOf('#');
         String file = hash < 0 ? link : link.substring(0, hash);
         Path target = file.isEmpty() ? page : page.resolveSibling(file).normalize();

@@ -92,7 +92,7 @@ class JavaSamplesTest {
             super(URI.create("string:///" + PACKAGE.replace('.', '/') + "/" + name + ".java"), Kind.SOURCE);
             this.sample = sample;
             this.text = "package " + PACKAGE + "; import " + String.join("; import ", IMPORTS) + "; class " + name
-                    + " extends Surroundings {" + before + "\n"
+                    + " extends SampleContext {" + before + "\n"
                     + sample.text().replace("…", "throw new UnsupportedOperationException();") + "\n" + after
                     + "}";
         }
@@ -124,7 +124,7 @@ class JavaSamplesTest {
         task(sources, found).call();
         found.getDiagnostics().stream()
                 .filter(diagnostic -> diagnostic.getKind() == Diagnostic.Kind.ERROR)
-                .map(JavaSamplesTest::told)
+                .map(JavaSamplesTest::describe)
                 .forEach(mistakes::add);
     }
 
@@ -140,7 +140,7 @@ class JavaSamplesTest {
         return COMPILER.getTask(null, null, diagnostics, options, null, sources);
     }
 
-    private static String told(Diagnostic<? extends JavaFileObject> diagnostic) {
+    private static String describe(Diagnostic<? extends JavaFileObject> diagnostic) {
         String where = diagnostic.getSource() instanceof Source source
                 ? source.sample.at(diagnostic.getLineNumber() - 1)
                 : String.valueOf(diagnostic.getSource());

@@ -32,33 +32,33 @@ class JavadocTest {
                 .map(PublishedSource::file)
                 .toList();
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        List<String> silent = new ArrayList<>();
+        List<String> undocumented = new ArrayList<>();
         try (StandardJavaFileManager manager = compiler.getStandardFileManager(null, null, null)) {
             JavacTask task = (JavacTask) compiler.getTask(
                     null, manager, null, List.of("-proc:none"), null, manager.getJavaFileObjectsFromPaths(files));
             DocTrees comments = DocTrees.instance(task);
             for (CompilationUnitTree unit : task.parse()) {
-                new Reader(comments, silent).scan(new TreePath(unit), null);
+                new CommentScanner(comments, undocumented).scan(new TreePath(unit), null);
             }
         }
 
         assertThat(files).hasSizeGreaterThan(30);
-        assertThat(silent).isEmpty();
+        assertThat(undocumented).isEmpty();
     }
 
-    private static final class Reader extends TreePathScanner<Void, Void> {
+    private static final class CommentScanner extends TreePathScanner<Void, Void> {
 
         private final DocTrees comments;
-        private final List<String> silent;
+        private final List<String> undocumented;
 
-        Reader(DocTrees comments, List<String> silent) {
+        CommentScanner(DocTrees comments, List<String> undocumented) {
             this.comments = comments;
-            this.silent = silent;
+            this.undocumented = undocumented;
         }
 
         @Override
         public Void visitClass(ClassTree type, Void nothing) {
-            if (!isSeen(type.getModifiers())) {
+            if (!isVisible(type.getModifiers())) {
                 return null;
             }
             check(type.getSimpleName());
@@ -72,7 +72,7 @@ class JavadocTest {
                     .anyMatch(annotation ->
                             annotation.getAnnotationType().toString().equals("Override"));
             boolean constructor = method.getReturnType() == null;
-            if (isSeen(method.getModifiers()) && !overrides && !constructor) {
+            if (isVisible(method.getModifiers()) && !overrides && !constructor) {
                 check(method.getName());
             }
             return null;
@@ -80,13 +80,13 @@ class JavadocTest {
 
         @Override
         public Void visitVariable(VariableTree variable, Void nothing) {
-            if (isSeen(variable.getModifiers())) {
+            if (isVisible(variable.getModifiers())) {
                 check(variable.getName());
             }
             return null;
         }
 
-        private boolean isSeen(ModifiersTree modifiers) {
+        private boolean isVisible(ModifiersTree modifiers) {
             Tree owner = getCurrentPath().getParentPath().getLeaf();
             boolean ofInterface =
                     owner.getKind() == Tree.Kind.INTERFACE || owner.getKind() == Tree.Kind.ANNOTATION_TYPE;
@@ -100,7 +100,7 @@ class JavadocTest {
                 CompilationUnitTree unit = getCurrentPath().getCompilationUnit();
                 long position = comments.getSourcePositions()
                         .getStartPosition(unit, getCurrentPath().getLeaf());
-                silent.add(Path.of(unit.getSourceFile().getName()).getFileName() + ":"
+                undocumented.add(Path.of(unit.getSourceFile().getName()).getFileName() + ":"
                         + unit.getLineMap().getLineNumber(position) + ": " + name);
             }
         }

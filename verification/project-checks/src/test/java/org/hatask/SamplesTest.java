@@ -244,7 +244,7 @@ class SamplesTest {
         for (Sample sample : Documentation.samples("bash")) {
             for (String line : sample.text().replaceAll("\\\\\n *", "").split("\n")) {
                 commands++;
-                String problem = problem(line.replaceFirst("\\s#.*", "").strip());
+                String problem = checkCommand(line.replaceFirst("\\s#.*", "").strip());
                 if (problem != null) {
                     mistakes.add(sample + ": " + line.strip() + ": " + problem);
                 }
@@ -255,14 +255,14 @@ class SamplesTest {
         assertThat(mistakes).isEmpty();
     }
 
-    private String problem(String command) throws IOException {
+    private String checkCommand(String command) throws IOException {
         // Skip the environment variables before the command.
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
             case "kubectl" -> null;
-            case "mvn" -> problemOfMaven(words);
-            case "curl" -> problemOfCurl(command);
+            case "mvn" -> checkMavenCommand(words);
+            case "curl" -> checkCurlCommand(command);
             case "java" ->
                 Stream.of(words)
                         .filter(word -> word.startsWith("--"))
@@ -271,11 +271,11 @@ class SamplesTest {
                         .findFirst()
                         .map(name -> "there is no property " + name)
                         .orElse(null);
-            default -> problemOfOurs(words);
+            default -> checkScriptCommand(words);
         };
     }
 
-    private static String problemOfMaven(String[] words) throws IOException {
+    private static String checkMavenCommand(String[] words) throws IOException {
         for (int i = 1; i < words.length; i++) {
             String word = words[i];
             if (word.equals("-pl") && !Files.exists(ROOT.resolve(words[i + 1] + "/pom.xml"))) {
@@ -291,7 +291,7 @@ class SamplesTest {
         return null;
     }
 
-    private static String problemOfCurl(String command) throws IOException {
+    private static String checkCurlCommand(String command) throws IOException {
         int data = command.indexOf("-d '");
         if (data < 0) {
             return null;
@@ -310,7 +310,7 @@ class SamplesTest {
     }
 
     /** Checks that a script's options and subcommands occur in its module's sources. Numbers and node ids are not checked. */
-    private static String problemOfOurs(String[] words) throws IOException {
+    private static String checkScriptCommand(String[] words) throws IOException {
         Path script = ROOT.resolve(words[0]);
         if (!Files.isExecutable(script)) {
             return "there is no such tool";

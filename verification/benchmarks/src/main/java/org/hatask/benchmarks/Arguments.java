@@ -8,7 +8,7 @@ import java.util.Map;
 /** Parses arguments of the form {@code --name=value}. An invalid argument causes an {@link IllegalArgumentException}. */
 public final class Arguments {
 
-    private final Map<String, String> given = new LinkedHashMap<>();
+    private final Map<String, String> unread = new LinkedHashMap<>();
 
     public Arguments(String... args) {
         for (String arg : args) {
@@ -16,17 +16,17 @@ public final class Arguments {
             if (parts.length != 2 || !parts[0].startsWith("--")) {
                 throw new IllegalArgumentException("'" + arg + "' is not of the form --name=value.");
             }
-            given.put(parts[0].substring(2), parts[1]);
+            unread.put(parts[0].substring(2), parts[1]);
         }
     }
 
-    public String text(String name, String otherwise) {
-        String text = given.remove(name);
-        return text == null ? otherwise : text;
+    public String text(String name, String defaultValue) {
+        String text = unread.remove(name);
+        return text == null ? defaultValue : text;
     }
 
-    public int number(String name, int otherwise, int atLeast) {
-        String text = text(name, "" + otherwise);
+    public int number(String name, int defaultValue, int atLeast) {
+        String text = text(name, "" + defaultValue);
         try {
             int number = Integer.parseInt(text);
             if (number >= atLeast) {
@@ -45,10 +45,10 @@ public final class Arguments {
     }
 
     /** Fails if any option has not been read. Call this method after reading all options. */
-    public void nothingElse() {
-        if (!given.isEmpty()) {
+    public void rejectUnknownOptions() {
+        if (!unread.isEmpty()) {
             throw new IllegalArgumentException(
-                    "There is no option " + String.join(", ", given.keySet()) + " for this benchmark.");
+                    "There is no option " + String.join(", ", unread.keySet()) + " for this benchmark.");
         }
     }
 }

@@ -2,14 +2,14 @@ package org.hatask.benchmarks;
 
 import java.util.Arrays;
 import org.hatask.benchmarks.calls.CallsBenchmark;
-import org.hatask.benchmarks.calls.Member;
+import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.MixedBenchmark;
 import org.hatask.benchmarks.calls.NodeDeathBenchmark;
 import org.hatask.benchmarks.calls.TakeoverBenchmark;
 import org.hatask.benchmarks.durable.DurableBenchmark;
 import org.hatask.benchmarks.growth.CountingZooKeeper;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
-import org.hatask.benchmarks.growth.Nodes;
+import org.hatask.benchmarks.growth.NodeHostProcess;
 import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.masters.LedgerNode;
 import org.hatask.benchmarks.masters.MastersBenchmark;
@@ -52,9 +52,9 @@ public final class Benchmarks {
                 case "growth" -> GrowthBenchmark.run(new Arguments(rest));
                 case "starter" -> StarterBenchmark.run(new Arguments(rest));
                 // The remaining commands start the child processes of benchmarks.
-                case "member" -> Member.run(rest);
+                case "member" -> ContenderProcess.run(rest);
                 case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
-                case "nodes" -> Nodes.serve(Integer.parseInt(rest[0]));
+                case "nodes" -> NodeHostProcess.serve(Integer.parseInt(rest[0]));
                 case "zookeeper" -> CountingZooKeeper.serve();
                 default -> throw new IllegalArgumentException("'" + benchmark + "' is not a known benchmark.");
             }

@@ -37,7 +37,7 @@ public final class PostgreSql implements AutoCloseable {
     }
 
     /** Returns the value of a server setting, or the server's version. */
-    public String tell(String setting) throws SQLException {
+    public String setting(String setting) throws SQLException {
         String query = setting.equals("version") ? "SHOW server_version" : "SHOW " + setting;
         try (Connection connection = connect();
                 Statement statement = connection.createStatement();

@@ -7,14 +7,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.hatask.versions.ShopNode.Answer;
+import org.hatask.versions.ShopNode.ShopResponse;
 
 /** Calls one node in a loop on its own thread. The test closes a customer before stopping the node, as a load balancer would. */
 final class Customer implements AutoCloseable {
 
     private final ShopNode node;
     private final Supplier<Duration> pause;
-    private final CountDownLatch leaving = new CountDownLatch(1);
+    private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicInteger served = new AtomicInteger();
     private final List<String> failures = new CopyOnWriteArrayList<>();
     private final Thread thread = new Thread(this::shop, "customer");
@@ -32,13 +32,13 @@ final class Customer implements AutoCloseable {
                 expect(node.post("/parcels/tea"), 200, "tea by ");
                 expect(node.post("/orders/tea?pieces=100"), 409, "no 100 tea at ");
                 expect(node.post("/parcels/air"), 409, "no air at ");
-            } while (!leaving.await(pause.get().toMillis(), TimeUnit.MILLISECONDS));
+            } while (!stopped.await(pause.get().toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             failures.add(e.toString());
         }
     }
 
-    private void expect(Answer answer, int status, String begin) {
+    private void expect(ShopResponse answer, int status, String begin) {
         if (answer.status() == status && answer.body().startsWith(begin)) {
             served.incrementAndGet();
         } else {
@@ -57,7 +57,7 @@ final class Customer implements AutoCloseable {
     /** Stops calling and waits for the last call to return. */
     @Override
     public void close() throws InterruptedException {
-        leaving.countDown();
+        stopped.countDown();
         thread.join();
     }
 }

@@ -10,7 +10,7 @@ import org.apache.curator.test.TestingServer;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.Linkage;
-import org.hatask.versions.ShopNode.Answer;
+import org.hatask.versions.ShopNode.ShopResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +25,8 @@ class OtherVersionsIT {
     @ParameterizedTest
     @EnumSource(names = {"BOOT_4_0", "BOOT_4_1"})
     void whatTheProductNamesIsThere(UserApp app) throws Exception {
-        assertThat(Linkage.missing(Files.readString(app.built("classpath")))).isEmpty();
+        assertThat(Linkage.missing(Files.readString(app.buildOutput("classpath"))))
+                .isEmpty();
     }
 
     @Test
@@ -38,8 +39,8 @@ class OtherVersionsIT {
             master.awaitMaster("n1", 2);
             worker.awaitMaster("n1", 2);
 
-            assertThat(master.post("/parcels/tea")).isEqualTo(new Answer(200, "tea by n2"));
-            assertThat(worker.post("/orders/tea?pieces=2")).isEqualTo(new Answer(200, "2 tea by n1"));
+            assertThat(master.post("/parcels/tea")).isEqualTo(new ShopResponse(200, "tea by n2"));
+            assertThat(worker.post("/orders/tea?pieces=2")).isEqualTo(new ShopResponse(200, "2 tea by n1"));
         }
     }
 }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.apache.curator.test.TestingServer;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
-import org.hatask.versions.ShopNode.Answer;
+import org.hatask.versions.ShopNode.ShopResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class RollingUpgradeIT {
     private ShopNode n3;
     private final Map<ShopNode, Customer> customers = new TreeMap<>((a, b) -> a.id().compareTo(b.id()));
     private final List<Customer> all = new ArrayList<>();
-    private volatile boolean oneStarts;
+    private volatile boolean nodeStarting;
 
     @BeforeEach
     void startOnSpringBoot3() throws Exception {
@@ -53,7 +53,7 @@ class RollingUpgradeIT {
         }
         awaitMaster("n1", n1, n2, n3);
         for (ShopNode node : List.of(n1, n2, n3)) {
-            welcome(node);
+            startCustomer(node);
         }
     }
 
@@ -81,7 +81,7 @@ class RollingUpgradeIT {
 
         assertThat(order(n2, "/orders/tea?pieces=2")).isEqualTo("2 tea by n1");
         assertThat(order(n1, "/parcels/tea")).containsPattern("tea by n[23]");
-        assertThat(n2.post("/orders/tea?pieces=100")).isEqualTo(new Answer(409, "no 100 tea at n1"));
+        assertThat(n2.post("/orders/tea?pieces=100")).isEqualTo(new ShopResponse(409, "no 100 tea at n1"));
         assertThat(n1.post("/parcels/air").body()).containsPattern("no air at n[23]");
         awaitDelivery(n2, "n1");
         awaitDelivery(n1, "n[23]");
@@ -90,7 +90,7 @@ class RollingUpgradeIT {
         startOnSpringBoot4(n1);
 
         for (ShopNode node : List.of(n2, n3)) {
-            sendAway(node);
+            stopCustomer(node);
             node.stop();
             startOnSpringBoot4(node);
         }
@@ -101,7 +101,7 @@ class RollingUpgradeIT {
             assertThat(n3.get("/deliveries/" + delivery).body()).startsWith("1 rice delivered by ");
         }
         for (ShopNode node : List.of(n1, n2, n3)) {
-            sendAway(node);
+            stopCustomer(node);
         }
         assertThat(all).flatExtracting(Customer::failures).isEmpty();
         assertThat(all).allSatisfy(customer -> assertThat(customer.served()).isPositive());
@@ -109,16 +109,16 @@ class RollingUpgradeIT {
 
     /** Starts a node on Spring Boot 4. The customers slow down to free the CPU until the node responds. */
     private void startOnSpringBoot4(ShopNode node) throws Exception {
-        oneStarts = true;
+        nodeStarting = true;
         node.start(BOOT_4_2);
-        node.awaitAnswer();
-        oneStarts = false;
+        node.awaitResponse();
+        nodeStarting = false;
         awaitMaster("n1", n1, n2, n3);
-        welcome(node);
+        startCustomer(node);
     }
 
     private void killTheMaster() throws Exception {
-        sendAway(n1);
+        stopCustomer(n1);
         n1.kill9();
         awaitMaster("n2", n2, n3);
         assertThat(order(n3, "/orders/tea?pieces=2")).isEqualTo("2 tea by n2");
@@ -130,25 +130,25 @@ class RollingUpgradeIT {
         }
     }
 
-    private void welcome(ShopNode node) {
-        Customer customer = new Customer(node, () -> Duration.ofMillis(oneStarts ? 300 : 10));
+    private void startCustomer(ShopNode node) {
+        Customer customer = new Customer(node, () -> Duration.ofMillis(nodeStarting ? 300 : 10));
         customers.put(node, customer);
         all.add(customer);
     }
 
-    private void sendAway(ShopNode node) throws InterruptedException {
+    private void stopCustomer(ShopNode node) throws InterruptedException {
         customers.remove(node).close();
     }
 
     private static String order(ShopNode node, String path) {
-        Answer answer = node.post(path);
+        ShopResponse answer = node.post(path);
         assertThat(answer.status()).as(answer.body()).isEqualTo(200);
         return answer.body();
     }
 
     /** Submits deliveries until one runs on the expected node. Any idle node may claim a durable task. */
     private static void awaitDelivery(ShopNode from, String executedBy) {
-        await().atMost(ShopNode.PATIENCE).until(() -> from.get("/deliveries/" + order(from, "/deliveries/tea"))
+        await().atMost(ShopNode.TIMEOUT).until(() -> from.get("/deliveries/" + order(from, "/deliveries/tea"))
                 .body()
                 .matches("1 tea delivered by " + executedBy));
     }

@@ -19,7 +19,7 @@ import org.hatask.support.process.JavaProcess;
 /** A node of the shop application, whose process can be restarted on another Spring Boot version. Not thread-safe. */
 final class ShopNode implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(300);
+    static final Duration TIMEOUT = Duration.ofSeconds(300);
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
@@ -60,14 +60,14 @@ final class ShopNode implements AutoCloseable {
     }
 
     /** Waits until the web server responds or the process has exited. */
-    void awaitAnswer() {
-        await().atMost(PATIENCE)
+    void awaitResponse() {
+        await().atMost(TIMEOUT)
                 .until(() -> !process.isAlive() || get("/actuator/health").status() != 0);
     }
 
     /** Waits until the node is healthy and reports the given master and number of members. */
     void awaitMaster(String master, int members) throws IOException {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .failFast(() -> assertThat(process.isAlive()).as(process.log()).isTrue())
                 .untilAsserted(() -> {
                     assertThat(get("/actuator/health").status()).isEqualTo(200);
@@ -81,36 +81,36 @@ final class ShopNode implements AutoCloseable {
     /** Stops the node gracefully with SIGTERM. */
     void stop() throws InterruptedException {
         process.terminate();
-        process.awaitExit(PATIENCE);
+        process.awaitExit(TIMEOUT);
     }
 
     void kill9() throws InterruptedException {
         process.close();
     }
 
-    record Answer(int status, String body) {}
+    record ShopResponse(int status, String body) {}
 
-    Answer post(String path) {
+    ShopResponse post(String path) {
         return send(path, "POST");
     }
 
-    Answer get(String path) {
+    ShopResponse get(String path) {
         return send(path, "GET");
     }
 
-    private Answer send(String path, String method) {
+    private ShopResponse send(String path, String method) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .method(method, HttpRequest.BodyPublishers.noBody())
-                .timeout(PATIENCE)
+                .timeout(TIMEOUT)
                 .build();
         try {
             HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
-            return new Answer(response.statusCode(), response.body());
+            return new ShopResponse(response.statusCode(), response.body());
         } catch (IOException e) {
-            return new Answer(0, e.toString());
+            return new ShopResponse(0, e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new Answer(0, e.toString());
+            return new ShopResponse(0, e.toString());
         }
     }
 

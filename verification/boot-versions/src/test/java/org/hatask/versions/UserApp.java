@@ -49,13 +49,13 @@ enum UserApp {
     }
 
     /** Returns a file in the application's build directory. */
-    Path built(String name) {
+    Path buildOutput(String name) {
         return Path.of("..", "user-app", version, "target", name);
     }
 
     private void unpack(Path directory) throws IOException {
-        try (JarFile jar =
-                new JarFile(built("user-app-" + version + "-0.1.0-SNAPSHOT.jar").toFile())) {
+        try (JarFile jar = new JarFile(
+                buildOutput("user-app-" + version + "-0.1.0-SNAPSHOT.jar").toFile())) {
             Enumeration<JarEntry> entries = jar.entries();
             while (entries.hasMoreElements()) {
                 JarEntry entry = entries.nextElement();

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 public final class Arguments {
 
-    private final Map<String, String> given = new HashMap<>();
+    private final Map<String, String> values = new HashMap<>();
 
     public Arguments(String[] args, Set<String> names) {
         Arrays.stream(args).forEach(arg -> {
@@ -24,50 +24,50 @@ public final class Arguments {
                     "an argument",
                     arg,
                     "one of those below");
-            given.put(parts[0].substring(2), parts[1]);
+            values.put(parts[0].substring(2), parts[1]);
         });
     }
 
-    public String text(String name, String otherwise) {
-        return given.getOrDefault(name, otherwise);
+    public String text(String name, String defaultValue) {
+        return values.getOrDefault(name, defaultValue);
     }
 
-    public long number(String name, long otherwise) {
-        String text = given.get(name);
+    public long number(String name, long defaultValue) {
+        String text = values.get(name);
         try {
-            return text == null ? otherwise : Long.parseLong(text);
+            return text == null ? defaultValue : Long.parseLong(text);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException("--" + name + " is '" + text + "' but must be a whole number.", e);
         }
     }
 
     public boolean flag(String name) {
-        return Boolean.parseBoolean(given.get(name));
+        return Boolean.parseBoolean(values.get(name));
     }
 
     /** Returns the duration given by {@code --seconds} or {@code --minutes}. */
-    public Duration length(int otherwiseMinutes) {
-        return given.containsKey("seconds")
+    public Duration duration(int defaultMinutes) {
+        return values.containsKey("seconds")
                 ? Duration.ofSeconds(number("seconds", 0))
-                : Duration.ofMinutes(number("minutes", otherwiseMinutes));
+                : Duration.ofMinutes(number("minutes", defaultMinutes));
     }
 
     /** Parses an enum constant from its command-line form, for example {@code no-lease} for {@code NO_LEASE}. */
-    public <E extends Enum<E>> E choice(String name, E otherwise) {
-        String text = given.get(name);
+    public <E extends Enum<E>> E choice(String name, E defaultValue) {
+        String text = values.get(name);
         if (text == null) {
-            return otherwise;
+            return defaultValue;
         }
-        E[] all = otherwise.getDeclaringClass().getEnumConstants();
+        E[] all = defaultValue.getDeclaringClass().getEnumConstants();
         return Arrays.stream(all)
-                .filter(constant -> written(constant).equals(text))
+                .filter(constant -> toOptionValue(constant).equals(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("--" + name + " is '" + text + "' but must be one of "
-                        + Arrays.stream(all).map(Arguments::written).collect(Collectors.joining(", ")) + "."));
+                        + Arrays.stream(all).map(Arguments::toOptionValue).collect(Collectors.joining(", ")) + "."));
     }
 
     /** Returns the command-line form of an enum constant. */
-    public static String written(Enum<?> constant) {
+    public static String toOptionValue(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
@@ -75,9 +75,9 @@ public final class Arguments {
         return number("seed", System.currentTimeMillis() % 1_000_000);
     }
 
-    public static void require(boolean good, String what, Object value, String expected) {
-        if (!good) {
-            throw new IllegalArgumentException(what + " is '" + value + "' but must be " + expected + ".");
+    public static void require(boolean valid, String description, Object value, String expected) {
+        if (!valid) {
+            throw new IllegalArgumentException(description + " is '" + value + "' but must be " + expected + ".");
         }
     }
 }

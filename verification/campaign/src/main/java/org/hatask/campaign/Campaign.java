@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.List;
 import org.hatask.campaign.check.Checker;
 import org.hatask.campaign.check.History;
-import org.hatask.campaign.rig.Cluster;
+import org.hatask.campaign.rig.CampaignCluster;
 import org.hatask.campaign.rig.Fault;
-import org.hatask.campaign.rig.Injector;
-import org.hatask.campaign.rig.Schedule;
+import org.hatask.campaign.rig.FaultInjector;
+import org.hatask.campaign.rig.FaultSchedule;
 import org.hatask.campaign.rig.Timeline;
 
 /** Runs one fault campaign: starts a cluster, injects faults, waits for recovery, stops the cluster and checks the history. */
@@ -18,7 +18,7 @@ public final class Campaign {
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
 
     /** Includes the time that a restarted JVM needs to start its node on a busy machine. */
-    private static final Duration TO_RECOVER = Duration.ofSeconds(120);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(120);
 
     private final Options options;
     private final PrintStream out;
@@ -43,28 +43,29 @@ public final class Campaign {
 
     /** Runs the campaign and returns true if no guarantee was violated. */
     boolean run() {
-        return judge().findings().isEmpty();
+        return runAndCheck().findings().isEmpty();
     }
 
-    Checker.Verdict judge() {
-        List<Fault> faults = Schedule.of(options.seed(), options.length(), options.setup(), options.profile());
+    Checker.CheckResult runAndCheck() {
+        List<Fault> faults = FaultSchedule.of(options.seed(), options.length(), options.setup(), options.profile());
         out.printf(
                 "Campaign for %d s: %s; %d faults; logs in %s%n",
-                options.length().toSeconds(), options.again(), faults.size(), options.directory());
+                options.length().toSeconds(), options.toArguments(), faults.size(), options.directory());
         History history;
         Report report;
-        try (Cluster cluster = new Cluster(options.directory(), options.setup(), options.seed());
-                Injector injector = new Injector(cluster, timeline)) {
+        try (CampaignCluster cluster = new CampaignCluster(options.directory(), options.setup(), options.seed());
+                FaultInjector injector = new FaultInjector(cluster, timeline)) {
             cluster.start();
             timeline.add("cluster is up; fault injection starts");
             injector.run(faults, options.length());
             timeline.add("fault injection finished");
-            Duration health = new Recovery(cluster, timeline).await(TO_RECOVER);
+            Duration health = new Recovery(cluster, timeline).await(RECOVERY_TIMEOUT);
             cluster.stop();
-            history = Recording.read(options.directory(), cluster.rows(), injector.refusals(), SESSION_TIMEOUT, health);
+            history = HistoryReader.read(
+                    options.directory(), cluster.rows(), injector.refusals(), SESSION_TIMEOUT, health);
             report = new Report(options, timeline, injector.injected(), injector.skipped(), out);
         }
-        Checker.Verdict verdict = Checker.check(history);
+        Checker.CheckResult verdict = Checker.check(history);
         report.print(history, verdict);
         report.writeTimeline(history, options.directory().resolve("timeline"));
         if (verdict.findings().isEmpty() && !options.keep()) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.hatask.campaign.rig.Election;
 import org.hatask.campaign.rig.Ensemble;
-import org.hatask.campaign.rig.Schedule;
+import org.hatask.campaign.rig.FaultSchedule;
 import org.hatask.campaign.rig.Setup;
 
 /**
@@ -20,7 +20,7 @@ import org.hatask.campaign.rig.Setup;
  * @param directory receives the logs; deleted after a run without findings
  * @param keep whether to keep the directory even without findings
  */
-record Options(Setup setup, Duration length, long seed, Schedule.Profile profile, Path directory, boolean keep) {
+record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile profile, Path directory, boolean keep) {
 
     private static final Set<String> NAMES =
             Set.of("nodes", "minutes", "seconds", "seed", "profile", "election", "ensemble", "mutation", "keep");
@@ -31,8 +31,8 @@ record Options(Setup setup, Duration length, long seed, Schedule.Profile profile
                                 [--mutation=none|no-lease|no-fence] [--keep=false|true]""";
 
     Options {
-        int least = setup.ensemble() == Ensemble.DATABASE ? 2 : 3;
-        require(setup.nodes() >= least && setup.nodes() <= 9, "--nodes", setup.nodes(), "between " + least + " and 9");
+        int min = setup.ensemble() == Ensemble.DATABASE ? 2 : 3;
+        require(setup.nodes() >= min && setup.nodes() <= 9, "--nodes", setup.nodes(), "between " + min + " and 9");
         require(length.toSeconds() >= 10, "--seconds", length.toSeconds(), "at least 10");
         require(
                 Set.of("none", "no-lease", "no-fence").contains(setup.mutation()),
@@ -51,17 +51,18 @@ record Options(Setup setup, Duration length, long seed, Schedule.Profile profile
                         given.choice("election", Election.LEADER_LATCH),
                         given.choice("ensemble", Ensemble.EXTERNAL),
                         given.text("mutation", "none")),
-                given.length(3),
+                given.duration(3),
                 seed,
-                given.choice("profile", Schedule.Profile.ALL),
+                given.choice("profile", FaultSchedule.Profile.ALL),
                 RunDirectory.of("run-" + seed),
                 given.flag("keep"));
     }
 
     /** Returns the arguments that repeat this run. */
-    String again() {
+    String toArguments() {
         return "--nodes=" + setup.nodes() + " --seconds=" + length.toSeconds() + " --seed=" + seed + " --profile="
-                + Arguments.written(profile) + " --election=" + Arguments.written(setup.election()) + " --ensemble="
-                + Arguments.written(setup.ensemble()) + " --mutation=" + setup.mutation();
+                + Arguments.toOptionValue(profile) + " --election=" + Arguments.toOptionValue(setup.election())
+                + " --ensemble="
+                + Arguments.toOptionValue(setup.ensemble()) + " --mutation=" + setup.mutation();
     }
 }

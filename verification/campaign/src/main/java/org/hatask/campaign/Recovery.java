@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.hatask.campaign.rig.Cluster;
+import org.hatask.campaign.rig.CampaignCluster;
 import org.hatask.campaign.rig.Timeline;
 import org.jspecify.annotations.Nullable;
 
 /** Measures how long the cluster needs to become healthy after all processes and routes have been restored. */
 final class Recovery {
 
-    private final Cluster cluster;
+    private final CampaignCluster cluster;
     private final Timeline timeline;
 
-    Recovery(Cluster cluster, Timeline timeline) {
+    Recovery(CampaignCluster cluster, Timeline timeline) {
         this.cluster = cluster;
         this.timeline = timeline;
     }
@@ -24,24 +24,24 @@ final class Recovery {
      * the first moment at which every node responds, so that the startup of a restarted JVM does not count.
      */
     @Nullable
-    Duration await(Duration patience) {
-        long end = System.nanoTime() + patience.toNanos();
-        long allAnswer = 0;
+    Duration await(Duration timeout) {
+        long end = System.nanoTime() + timeout.toNanos();
+        long allRespondAt = 0;
         List<String> last = List.of();
         while (System.nanoTime() - end < 0) {
-            List<String> complaints = cluster.complaints();
+            List<String> problems = cluster.healthProblems();
             long now = System.nanoTime();
-            if (allAnswer == 0 && complaints.stream().noneMatch(text -> text.endsWith("does not respond"))) {
-                allAnswer = now;
+            if (allRespondAt == 0 && problems.stream().noneMatch(text -> text.endsWith("does not respond"))) {
+                allRespondAt = now;
                 timeline.add("all nodes respond");
             }
-            if (complaints.isEmpty()) {
+            if (problems.isEmpty()) {
                 timeline.add("cluster is healthy");
-                return Duration.ofNanos(now - allAnswer);
+                return Duration.ofNanos(now - allRespondAt);
             }
-            if (!complaints.equals(last)) {
-                timeline.add("not healthy: " + complaints);
-                last = complaints;
+            if (!problems.equals(last)) {
+                timeline.add("not healthy: " + problems);
+                last = problems;
             }
             pause();
         }

@@ -26,7 +26,8 @@ final class Report {
     private static final long BEFORE_NANOS = 20_000_000_000L;
     private static final long AFTER_NANOS = 2_000_000_000L;
     private static final int FINDINGS_SHOWN = 20;
-    private static final Set<String> TOLD = Set.of("start", "elected", "gained", "lost", "gained-keys", "lost-keys");
+    private static final Set<String> TIMELINE_EVENTS =
+            Set.of("start", "elected", "gained", "lost", "gained-keys", "lost-keys");
 
     private final Options options;
     private final Timeline timeline;
@@ -47,14 +48,14 @@ final class Report {
         this.out = out;
     }
 
-    void print(History history, Checker.Verdict verdict) {
+    void print(History history, Checker.CheckResult verdict) {
         if (!verdict.findings().isEmpty()) {
             printFindings(history, verdict.findings());
         }
         out.printf("%n| figure | value |%n|---|---|%n");
         row("nodes", options.setup().nodes());
-        row("election", Arguments.written(options.setup().election()));
-        row("ensemble", Arguments.written(options.setup().ensemble()));
+        row("election", Arguments.toOptionValue(options.setup().election()));
+        row("ensemble", Arguments.toOptionValue(options.setup().ensemble()));
         row("faults injected over", options.length().toSeconds() + " s");
         row("seed", options.seed());
         row("faults", counts(injected));
@@ -64,7 +65,7 @@ final class Report {
             long broken = verdict.findings().stream()
                     .filter(finding -> finding.rule() == rule)
                     .count();
-            row(rule.promise(), broken == 0 ? "holds" : "VIOLATED " + broken + " times");
+            row(rule.guarantee(), broken == 0 ? "holds" : "VIOLATED " + broken + " times");
         }
         if (skipped.containsKey(Fault.Kind.CLOCK)) {
             out.println("\nClock faults were skipped. Install a C compiler (cc) to enable them.");
@@ -74,7 +75,7 @@ final class Report {
                 verdict.findings().isEmpty()
                         ? "No violations found"
                         : "FOUND " + verdict.findings().size(),
-                options.again());
+                options.toArguments());
     }
 
     private void row(String name, Object value) {
@@ -86,7 +87,7 @@ final class Report {
         return sum + ": "
                 + counts.entrySet().stream()
                         .sorted(Map.Entry.comparingByKey())
-                        .map(entry -> Arguments.written(entry.getKey()) + " " + entry.getValue())
+                        .map(entry -> Arguments.toOptionValue(entry.getKey()) + " " + entry.getValue())
                         .collect(Collectors.joining(", "));
     }
 
@@ -95,8 +96,8 @@ final class Report {
         out.printf("%nFOUND %d violations:%n", findings.size());
         findings.stream()
                 .limit(FINDINGS_SHOWN)
-                .forEach(finding ->
-                        out.printf("  %s %s: %s%n", time(finding.nanos(), start), finding.rule(), finding.what()));
+                .forEach(finding -> out.printf(
+                        "  %s %s: %s%n", time(finding.nanos(), start), finding.rule(), finding.description()));
         Set<Finding.Rule> shown = EnumSet.noneOf(Finding.Rule.class);
         findings.stream()
                 .filter(finding -> shown.add(finding.rule()))
@@ -112,7 +113,7 @@ final class Report {
         List<Timeline.Entry> done = timeline.entries();
         long at = Math.min(finding.nanos(), done.get(done.size() - 1).nanos());
         out.printf("%nTimeline up to the first %s:%n", finding.rule());
-        told(history)
+        mergedTimeline(history)
                 .filter(entry -> entry.nanos() > at - BEFORE_NANOS && entry.nanos() < at + AFTER_NANOS)
                 .forEach(entry -> out.println(line(entry, start)));
     }
@@ -121,17 +122,19 @@ final class Report {
     void writeTimeline(History history, Path file) {
         long start = timeline.entries().get(0).nanos();
         try {
-            Files.write(file, told(history).map(entry -> line(entry, start)).toList());
+            Files.write(
+                    file,
+                    mergedTimeline(history).map(entry -> line(entry, start)).toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Stream<Timeline.Entry> told(History history) {
+    private Stream<Timeline.Entry> mergedTimeline(History history) {
         return Stream.concat(
                         timeline.entries().stream(),
                         history.processes().stream().flatMap(process -> process.events().stream()
-                                .filter(event -> TOLD.contains(event.kind()))
+                                .filter(event -> TIMELINE_EVENTS.contains(event.kind()))
                                 .map(event -> new Timeline.Entry(
                                         event.nanos(),
                                         "    " + process.name() + " " + event.kind() + " "

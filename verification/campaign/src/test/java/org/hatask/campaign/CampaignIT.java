@@ -38,7 +38,7 @@ class CampaignIT {
                 "--campaign.unfenced=" + notes.resolve("unfenced.log"));
     }
 
-    private static Checker.Verdict run(String... args) {
+    private static Checker.CheckResult run(String... args) {
         List<String> all = new ArrayList<>(List.of(args));
         all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
         Options given = Options.parse(all.toArray(String[]::new));
@@ -48,7 +48,7 @@ class CampaignIT {
                 new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         try {
-            return new Campaign(options, new PrintStream(report, true, StandardCharsets.UTF_8)).judge();
+            return new Campaign(options, new PrintStream(report, true, StandardCharsets.UTF_8)).runAndCheck();
         } finally {
             System.out.print(report.toString(StandardCharsets.UTF_8));
         }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import org.hatask.campaign.rig.Election;
 import org.hatask.campaign.rig.Ensemble;
-import org.hatask.campaign.rig.Schedule;
+import org.hatask.campaign.rig.FaultSchedule;
 import org.hatask.campaign.rig.Setup;
 import org.junit.jupiter.api.Test;
 
@@ -27,8 +27,8 @@ class OptionsTest {
         assertThat(options.setup()).isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, "no-fence"));
         assertThat(options.length()).isEqualTo(Duration.ofMinutes(30));
         assertThat(options.seed()).isEqualTo(42);
-        assertThat(options.profile()).isEqualTo(Schedule.Profile.PAUSES);
-        assertThat(options.again())
+        assertThat(options.profile()).isEqualTo(FaultSchedule.Profile.PAUSES);
+        assertThat(options.toArguments())
                 .isEqualTo("--nodes=5 --seconds=1800 --seed=42 --profile=pauses --election=lowest-node-id"
                         + " --ensemble=embedded --mutation=no-fence");
     }

@@ -144,7 +144,7 @@ class HostileRowsTest {
         String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
         jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = 1 WHERE id = ?", checkpoint, id);
 
-        DurableTask failed = await().atMost(TestNodes.PATIENCE)
+        DurableTask failed = await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);
 
         assertThat(failed.attempts()).isEqualTo(2);
@@ -167,7 +167,7 @@ class HostileRowsTest {
                 .id();
         jdbc.update("UPDATE ha_task SET arguments = ?, due_at = 1 WHERE id = ?", arguments(value), id);
 
-        await().atMost(TestNodes.PATIENCE)
+        await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);
         assertThat(jdbc.queryForObject("SELECT failure FROM ha_task WHERE id = ?", String.class, id))
                 .contains(reason);

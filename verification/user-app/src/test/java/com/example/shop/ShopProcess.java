@@ -22,7 +22,7 @@ final class ShopProcess implements AutoCloseable {
         String jars = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !Path.of(entry).startsWith(Path.of("target").toAbsolutePath()))
                 .filter(entry -> !entry.contains("test-support"))
-                .filter(entry -> libraries.test(new File(entry).getName()) && !isOfDatabases(new File(entry).getName()))
+                .filter(entry -> libraries.test(new File(entry).getName()) && !isDatabaseLibrary(new File(entry).getName()))
                 .collect(Collectors.joining(File.pathSeparator));
         this.process = JavaProcess.mainClass(ShopApplication.class.getName())
                 .classPath(classes + File.pathSeparator + jars)
@@ -34,7 +34,7 @@ final class ShopProcess implements AutoCloseable {
     }
 
     /** Identifies database libraries, which only other tests need. */
-    private static boolean isOfDatabases(String jar) {
+    private static boolean isDatabaseLibrary(String jar) {
         return Stream.of("spring-jdbc-", "hibernate-core-", "h2-").anyMatch(jar::startsWith);
     }
 

@@ -47,14 +47,15 @@ class EveryServerTest {
 
     static final String PASSWORD = "changeit";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(180);
+    private static final Duration TIMEOUT = Duration.ofSeconds(180);
 
-    private static final List<Kind> SERVERS =
-            Arrays.stream(Kind.values()).filter(Kind::isServer).toList();
+    private static final List<ServerKind> SERVERS =
+            Arrays.stream(ServerKind.values()).filter(ServerKind::isServer).toList();
 
-    private static final Set<String> EXECUTORS = SERVERS.stream().map(Kind::id).collect(Collectors.toSet());
+    private static final Set<String> EXECUTORS =
+            SERVERS.stream().map(ServerKind::id).collect(Collectors.toSet());
 
-    private static final Map<Kind, NodeProcess> nodes = new EnumMap<>(Kind.class);
+    private static final Map<ServerKind, NodeProcess> nodes = new EnumMap<>(ServerKind.class);
 
     private static TestingServer zooKeeper;
     private static Path keyStore;
@@ -65,13 +66,13 @@ class EveryServerTest {
         zooKeeper = TestZooKeeper.start(500);
         keyStore = keyStore(directory);
         trustStore = trustStore(keyStore);
-        for (Kind kind : Kind.values()) {
+        for (ServerKind kind : ServerKind.values()) {
             start(kind, kind.isSecure());
         }
         awaitAgreement();
     }
 
-    private static void start(Kind kind, boolean secure) throws Exception {
+    private static void start(ServerKind kind, boolean secure) throws Exception {
         nodes.put(kind, new NodeProcess(kind, secure, zooKeeper.getConnectString(), keyStore, trustStore));
     }
 
@@ -79,10 +80,10 @@ class EveryServerTest {
         for (NodeProcess node : nodes.values()) {
             node.awaitStart();
         }
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             Set<String> views = new TreeSet<>();
             for (NodeProcess node : nodes.values()) {
-                views.add(node.order("members"));
+                views.add(node.execute("members"));
             }
             return views.size() == 1 && views.iterator().next().matches(nodes.size() + " of master (?!none).*");
         });
@@ -135,18 +136,19 @@ class EveryServerTest {
     }
 
     /** Repeats a command until all expected responses have occurred. Round robin may need more calls than there are nodes. */
-    private static Set<String> answers(NodeProcess caller, String order, List<String> expected) throws Exception {
+    private static Set<String> collectResponses(NodeProcess caller, String command, List<String> expected)
+            throws Exception {
         Set<String> answers = new TreeSet<>();
         for (long begin = System.nanoTime();
-                System.nanoTime() - begin < PATIENCE.toNanos() && !answers.containsAll(expected); ) {
-            answers.add(caller.order(order));
+                System.nanoTime() - begin < TIMEOUT.toNanos() && !answers.containsAll(expected); ) {
+            answers.add(caller.execute(command));
         }
         return answers;
     }
 
-    private static void assertExecutedEverywhere(Kind caller, String order, String suffix) throws Exception {
+    private static void assertExecutedEverywhere(ServerKind caller, String command, String suffix) throws Exception {
         List<String> expected = EXECUTORS.stream().map(node -> node + suffix).toList();
-        assertThat(answers(nodes.get(caller), order, expected))
+        assertThat(collectResponses(nodes.get(caller), command, expected))
                 .as(
                         "nodes called by %s, whose log is %s",
                         caller, nodes.get(caller).log())
@@ -156,17 +158,17 @@ class EveryServerTest {
     @ParameterizedTest
     @EnumSource
     @Order(1)
-    void nodesOfEveryKindExecuteTasksForIt(Kind caller) throws Exception {
+    void nodesOfEveryKindExecuteTasksForIt(ServerKind caller) throws Exception {
         assertExecutedEverywhere(caller, "where", " got 1");
         assertExecutedEverywhere(caller, "large", " got 1000000");
-        assertThat(EXECUTORS).contains(nodes.get(caller).order("master").replace(" got 0", ""));
+        assertThat(EXECUTORS).contains(nodes.get(caller).execute("master").replace(" got 0", ""));
     }
 
     /** A task never runs on an event loop, even on the caller's own node. */
     @ParameterizedTest
     @EnumSource
     @Order(2)
-    void aMonoIsExecutedOnThreadsOfTheExecutor(Kind caller) throws Exception {
+    void aMonoIsExecutedOnThreadsOfTheExecutor(ServerKind caller) throws Exception {
         assertExecutedEverywhere(caller, "mono", " got 1 on ha-task-");
         assertExecutedEverywhere(caller, "mono on an event loop", " got 1 on ha-task-");
     }
@@ -174,15 +176,15 @@ class EveryServerTest {
     @ParameterizedTest
     @EnumSource(names = {"NETTY", "NETTY4"})
     @Order(3)
-    void aCallThatWaitsIsRefusedOnAnEventLoop(Kind kind) throws Exception {
-        assertThat(nodes.get(kind).order("where on an event loop"))
+    void aCallThatWaitsIsRefusedOnAnEventLoop(ServerKind kind) throws Exception {
+        assertThat(nodes.get(kind).execute("where on an event loop"))
                 .contains("TaskRejectedException", "desk.where was not started", "parallel-", "Mono");
     }
 
     @Test
     @Order(3)
-    void whereNobodyCanComeInTheNodeOnlyCallsAndSaysWhy() {
-        for (Kind kind : Kind.values()) {
+    void aNodeWithoutAWebServerOnlyCallsAndLogsWhy() {
+        for (ServerKind kind : ServerKind.values()) {
             assertThat(nodes.get(kind).log().stream()
                             .filter(line -> line.contains("only calls tasks"))
                             .toList())
@@ -197,8 +199,8 @@ class EveryServerTest {
         }
     }
 
-    private static URI uri(Kind kind) throws Exception {
-        return URI.create(nodes.get(kind).order("uri"));
+    private static URI uri(ServerKind kind) throws Exception {
+        return URI.create(nodes.get(kind).execute("uri"));
     }
 
     private static SSLContext trustingTheNodes() throws Exception {
@@ -212,7 +214,7 @@ class EveryServerTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = "NOTHING.*")
     @Order(3)
-    void theConsoleIsThere(Kind kind) throws Exception {
+    void theConsoleIsThere(ServerKind kind) throws Exception {
         HttpClient browser =
                 HttpClient.newBuilder().sslContext(trustingTheNodes()).build();
         for (String path : List.of("/ha", "/ha/console.js")) {
@@ -228,7 +230,7 @@ class EveryServerTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = "NOTHING.*")
     @Order(4)
-    void strangersNeitherFillTheLogNorStopTheNode(Kind kind) throws Exception {
+    void strangersNeitherFillTheLogNorStopTheNode(ServerKind kind) throws Exception {
         URI uri = uri(kind);
         SSLContext tls = trustingTheNodes();
         int before = nodes.get(kind).log().size();
@@ -243,35 +245,37 @@ class EveryServerTest {
                 .startsWith("HTTP/1.1 403");
 
         String executed = kind.id() + " got 1";
-        assertThat(answers(nodes.get(Kind.NOTHING), "where", List.of(executed))).contains(executed);
-        List<String> told = nodes.get(kind).log();
-        assertThat(told.subList(before, told.size())).allMatch(line -> line.contains("Refused a link from 127.0.4."));
+        assertThat(collectResponses(nodes.get(ServerKind.NOTHING), "where", List.of(executed)))
+                .contains(executed);
+        List<String> log = nodes.get(kind).log();
+        assertThat(log.subList(before, log.size())).allMatch(line -> line.contains("Refused a link from 127.0.4."));
     }
 
     @Test
     @Order(5)
     void whenOneIsKilledItsCallEndsAndTheOthersGoOn() throws Exception {
-        NodeProcess caller = nodes.get(Kind.NOTHING);
+        NodeProcess caller = nodes.get(ServerKind.NOTHING);
         while (waitingCalls().anyMatch(calls -> calls == 0)) {
             int before = waitingCalls().sum();
-            caller.order("wait");
-            await().atMost(PATIENCE).until(() -> waitingCalls().sum() > before);
+            caller.execute("wait");
+            await().atMost(TIMEOUT).until(() -> waitingCalls().sum() > before);
         }
         List<String> alive = new ArrayList<>(EXECUTORS.stream().sorted().toList());
 
-        for (Kind victim : SERVERS) {
+        for (ServerKind victim : SERVERS) {
             nodes.get(victim).kill();
             alive.remove(victim.id());
 
-            await().atMost(Duration.ofSeconds(30)).until(() -> caller.ended().contains("unknown on " + victim.id()));
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> caller.finishedCalls().contains("unknown on " + victim.id()));
             List<String> expected = alive.stream().map(node -> node + " got 1").toList();
             if (!alive.isEmpty()) {
-                assertThat(answers(caller, "where", expected)).containsExactlyInAnyOrderElementsOf(expected);
+                assertThat(collectResponses(caller, "where", expected)).containsExactlyInAnyOrderElementsOf(expected);
             }
         }
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(caller.ended())
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(caller.finishedCalls())
                 .hasSize(waitingCalls().sum()));
-        assertThat(caller.order("where")).contains("NoNodeAvailableException");
+        assertThat(caller.execute("where")).contains("NoNodeAvailableException");
     }
 
     /** Returns the number of waiting calls on each server. */
@@ -282,14 +286,14 @@ class EveryServerTest {
 
     @Test
     @Order(6)
-    void whoComesBackSpeaksTlsWhereItDidNotBeforeAndTheOtherWayRound() throws Exception {
-        for (Kind kind : Kind.values()) {
+    void nodesCanSwitchTlsOnAndOffAcrossARestart() throws Exception {
+        for (ServerKind kind : ServerKind.values()) {
             nodes.get(kind).close();
             start(kind, kind.isServer() && !kind.isSecure());
         }
         awaitAgreement();
 
-        for (Kind kind : Kind.values()) {
+        for (ServerKind kind : ServerKind.values()) {
             assertThat(uri(kind)).hasScheme(kind.isServer() && !kind.isSecure() ? "https" : "http");
             assertExecutedEverywhere(kind, "large", " got 1000000");
         }

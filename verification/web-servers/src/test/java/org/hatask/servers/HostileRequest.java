@@ -25,12 +25,12 @@ enum HostileRequest {
     ANOTHER_VERSION("GET", "HTTP/1.1", Names.UPGRADE.replace("Version: 13", "Version: 99")),
     ANOTHER_PROTOCOL("GET", "HTTP/1.1", Names.UPGRADE.replace("ha.v1", "chat")),
     STRANGE_EXTENSIONS("GET", "HTTP/1.1", Names.UPGRADE + "Sec-WebSocket-Extensions: ;,=;\"\r\n"),
-    A_HEADER_THAT_IS_NO_GREETING("GET", "HTTP/1.1", Names.UPGRADE + "Ha-Link-Handshake: x\r\n"),
-    A_GREETING_WITHOUT_THE_KEY(
+    A_MALFORMED_HANDSHAKE("GET", "HTTP/1.1", Names.UPGRADE + "Ha-Link-Handshake: x\r\n"),
+    A_HANDSHAKE_WITHOUT_THE_KEY(
             "GET", "HTTP/1.1", Names.UPGRADE + "Ha-Link-Handshake: " + "A".repeat(400) + "\r\n", "820000000000"),
-    NO_GREETING("GET", "HTTP/1.1", Names.UPGRADE);
+    NO_HANDSHAKE("GET", "HTTP/1.1", Names.UPGRADE);
 
-    private static final int PATIENCE_MILLIS = 5_000;
+    private static final int TIMEOUT_MILLIS = 5_000;
 
     private static final class Names {
         static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
@@ -62,7 +62,7 @@ enum HostileRequest {
             plain.bind(
                     new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 4, (byte) (ordinal() + 1)}), 0));
             plain.connect(new InetSocketAddress(node.getHost(), node.getPort()));
-            plain.setSoTimeout(PATIENCE_MILLIS);
+            plain.setSoTimeout(TIMEOUT_MILLIS);
             // Makes the close send a reset.
             plain.setSoLinger(true, 0);
             Socket socket = node.getScheme().equals("https")

@@ -19,13 +19,13 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * A node that reads one command per line from standard input, because some nodes have no web server. Each response line starts
- * with {@link #ANSWER}. The node exits at the end of its input, and therefore when the test exits.
+ * with {@link #RESPONSE_PREFIX}. The node exits at the end of its input, and therefore when the test exits.
  */
 @SpringBootConfiguration
 @EnableAutoConfiguration
 class NodeApplication {
 
-    static final String ANSWER = "> ";
+    static final String RESPONSE_PREFIX = "> ";
 
     @Bean
     Desk desk(HaCluster cluster) {
@@ -34,23 +34,24 @@ class NodeApplication {
 
     public static void main(String[] args) throws IOException {
         ConfigurableApplicationContext context = SpringApplication.run(NodeApplication.class, args);
-        Map<String, Callable<String>> orders = orders(context.getBean(Desk.class), context.getBean(HaCluster.class));
-        answer("started");
+        Map<String, Callable<String>> commands =
+                commands(context.getBean(Desk.class), context.getBean(HaCluster.class));
+        respond("started");
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String order = in.readLine(); order != null; order = in.readLine()) {
-            answer(carriedOut(orders.get(order)));
+        for (String command = in.readLine(); command != null; command = in.readLine()) {
+            respond(execute(commands.get(command)));
         }
         Runtime.getRuntime().halt(0);
     }
 
-    private static Map<String, Callable<String>> orders(Desk desk, HaCluster cluster) {
+    private static Map<String, Callable<String>> commands(Desk desk, HaCluster cluster) {
         return Map.of(
                 "where", () -> desk.where("x"),
                 "large", () -> desk.where("x".repeat(1_000_000)),
                 "mono", () -> desk.mono("x").block(),
                 "master", desk::master,
                 "uri", () -> cluster.self().uri().toString(),
-                "wait", () -> waitSomewhere(desk),
+                "wait", () -> startEndlessCall(desk),
                 "where on an event loop", () -> onEventLoop(Mono.fromCallable(() -> desk.where("x"))),
                 "mono on an event loop", () -> onEventLoop(desk.mono("x")),
                 "members",
@@ -59,12 +60,12 @@ class NodeApplication {
     }
 
     /** Starts a call that finishes only when the executing node dies, and then prints the outcome. */
-    private static String waitSomewhere(Desk desk) {
-        desk.forEver().whenComplete((nothing, error) -> answer("call ended: " + lastWords(error)));
+    private static String startEndlessCall(Desk desk) {
+        desk.forEver().whenComplete((nothing, error) -> respond("call ended: " + describeFailure(error)));
         return "called";
     }
 
-    private static String lastWords(Throwable error) {
+    private static String describeFailure(Throwable error) {
         return error instanceof TaskOutcomeUnknownException unknown
                 ? "unknown on " + unknown.nodeId()
                 : error.toString();
@@ -74,15 +75,15 @@ class NodeApplication {
         return call.subscribeOn(Schedulers.parallel()).block();
     }
 
-    private static String carriedOut(Callable<String> order) {
+    private static String execute(Callable<String> command) {
         try {
-            return order.call();
+            return command.call();
         } catch (Exception e) {
             return e.toString();
         }
     }
 
-    private static synchronized void answer(String text) {
-        System.out.println(ANSWER + text);
+    private static synchronized void respond(String text) {
+        System.out.println(RESPONSE_PREFIX + text);
     }
 }

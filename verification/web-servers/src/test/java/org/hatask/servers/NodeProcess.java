@@ -22,16 +22,16 @@ final class NodeProcess implements AutoCloseable {
     /** The security key of all nodes that this JVM starts. */
     static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
-    private static final long PATIENCE_SECONDS = 180;
+    private static final long RESPONSE_SECONDS = 180;
 
     /** Generous, because all nodes start at once on a machine that may have few CPUs. */
     private static final long START_SECONDS = 300;
 
-    private final Kind kind;
+    private final ServerKind kind;
     private final JavaProcess process;
-    private final Writer orders;
-    private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
-    private final List<String> ended = new CopyOnWriteArrayList<>();
+    private final Writer commands;
+    private final BlockingQueue<String> responses = new LinkedBlockingQueue<>();
+    private final List<String> finishedCalls = new CopyOnWriteArrayList<>();
     private final List<String> log = new CopyOnWriteArrayList<>();
 
     /**
@@ -39,7 +39,7 @@ final class NodeProcess implements AutoCloseable {
      * @param keyStore contains the key and certificate that all nodes share
      * @param trustStore contains the certificate
      */
-    NodeProcess(Kind kind, boolean secure, String zooKeeper, Path keyStore, Path trustStore) throws IOException {
+    NodeProcess(ServerKind kind, boolean secure, String zooKeeper, Path keyStore, Path trustStore) throws IOException {
         this.kind = kind;
         JavaProcess.Builder jvm = JavaProcess.mainClass(NodeApplication.class.getName())
                 .name(kind.id())
@@ -66,7 +66,7 @@ final class NodeProcess implements AutoCloseable {
                     "--server.ssl.key-store-password=" + EveryServerTest.PASSWORD);
         }
         this.process = jvm.start();
-        this.orders = new OutputStreamWriter(process.process().getOutputStream(), StandardCharsets.UTF_8);
+        this.commands = new OutputStreamWriter(process.process().getOutputStream(), StandardCharsets.UTF_8);
         Thread reader = new Thread(this::read, "output of " + kind);
         reader.setDaemon(true);
         reader.start();
@@ -76,10 +76,10 @@ final class NodeProcess implements AutoCloseable {
         try (BufferedReader out =
                 new BufferedReader(new InputStreamReader(process.process().getInputStream(), StandardCharsets.UTF_8))) {
             for (String line = out.readLine(); line != null; line = out.readLine()) {
-                if (line.startsWith(NodeApplication.ANSWER + "call ended: ")) {
-                    ended.add(line.substring((NodeApplication.ANSWER + "call ended: ").length()));
-                } else if (line.startsWith(NodeApplication.ANSWER)) {
-                    answers.add(line.substring(NodeApplication.ANSWER.length()));
+                if (line.startsWith(NodeApplication.RESPONSE_PREFIX + "call ended: ")) {
+                    finishedCalls.add(line.substring((NodeApplication.RESPONSE_PREFIX + "call ended: ").length()));
+                } else if (line.startsWith(NodeApplication.RESPONSE_PREFIX)) {
+                    responses.add(line.substring(NodeApplication.RESPONSE_PREFIX.length()));
                 } else {
                     log.add(line);
                 }
@@ -90,26 +90,26 @@ final class NodeProcess implements AutoCloseable {
     }
 
     void awaitStart() throws InterruptedException {
-        String first = answers.poll(START_SECONDS, TimeUnit.SECONDS);
+        String first = responses.poll(START_SECONDS, TimeUnit.SECONDS);
         if (!"started".equals(first)) {
             throw new AssertionError(kind + " did not start: " + first + "\n" + String.join("\n", log));
         }
     }
 
     /** Sends a command to the node, and returns the result or the text of the exception. */
-    synchronized String order(String order) throws IOException, InterruptedException {
-        orders.write(order + "\n");
-        orders.flush();
-        String answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    synchronized String execute(String command) throws IOException, InterruptedException {
+        commands.write(command + "\n");
+        commands.flush();
+        String answer = responses.poll(RESPONSE_SECONDS, TimeUnit.SECONDS);
         if (answer == null) {
-            throw new AssertionError(kind + " did not respond to '" + order + "'\n" + String.join("\n", log));
+            throw new AssertionError(kind + " did not respond to '" + command + "'\n" + String.join("\n", log));
         }
         return answer;
     }
 
     /** Returns the outcomes of the asynchronous calls that have finished. */
-    List<String> ended() {
-        return ended;
+    List<String> finishedCalls() {
+        return finishedCalls;
     }
 
     List<String> log() {

@@ -10,7 +10,7 @@ import org.hatask.benchmarks.Rounds;
 /** Measures the throughput, latency and CPU time of remote calls. */
 public final class CallsBenchmark {
 
-    private static final String OURS = Contenders.HA_TASK.title();
+    private static final String HA_TASK_TITLE = Contenders.HA_TASK.title();
 
     private final Options options;
     private final Rounds perSecond = new Rounds();
@@ -38,7 +38,7 @@ public final class CallsBenchmark {
                     numbers(arguments.text("bytes", "10,10240")),
                     Contenders.of(arguments.text("only", "ha-task,raw,dubbo,hazelcast,ignite")),
                     Arguments.words(arguments.text("java-options", "")));
-            arguments.nothingElse();
+            arguments.rejectUnknownOptions();
             return options;
         }
 
@@ -63,18 +63,18 @@ public final class CallsBenchmark {
                 load(),
                 options.rounds(),
                 options.millis());
-        try (Teams teams = new Teams()) {
+        try (ProcessGroups groups = new ProcessGroups()) {
             for (Contenders contender : options.contenders()) {
-                Team team = teams.start(contender, options.javaOptions());
+                ProcessGroup group = groups.start(contender, options.javaOptions());
 
-                team.warmUp(options.bytes(), options.warmUpCalls(), options.warmUpSeconds());
+                group.warmUp(options.bytes(), options.warmUpCalls(), options.warmUpSeconds());
             }
             for (int round = 1; round <= options.rounds(); round++) {
                 System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
                 for (int bytes : options.bytes()) {
                     for (int callers : options.callers()) {
-                        for (Team team : teams) {
-                            measure(team, callers, bytes);
+                        for (ProcessGroup group : groups) {
+                            measure(group, callers, bytes);
                         }
                     }
                 }
@@ -87,13 +87,13 @@ public final class CallsBenchmark {
         return ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
     }
 
-    private void measure(Team team, int callers, int bytes) throws Exception {
-        Team.Cpu before = team.cpu();
-        Load.Measured measured = team.load(callers, bytes, options.millis());
-        Team.Cpu used = team.cpu().minus(before);
+    private void measure(ProcessGroup group, int callers, int bytes) throws Exception {
+        ProcessGroup.Cpu before = group.cpu();
+        LoadGenerator.Measurement measured = group.load(callers, bytes, options.millis());
+        ProcessGroup.Cpu used = group.cpu().minus(before);
         double callerMicros = used.caller().toNanos() / 1e3 / measured.calls();
         double serverMicros = used.servers().toNanos() / 1e3 / measured.calls();
-        String name = team.contender().title();
+        String name = group.contender().title();
         System.out.printf(
                 Locale.ROOT,
                 "  %5d bytes, %2d callers, %-11s %6.0f/s, p50 %6.0f µs, p99 %6.0f µs, CPU %4.0f µs on the "
@@ -125,11 +125,16 @@ public final class CallsBenchmark {
 
     private void print() {
         List<String> all = perSecond.subjects();
-        List<String> others = all.stream().filter(name -> !name.equals(OURS)).toList();
+        List<String> others =
+                all.stream().filter(name -> !name.equals(HA_TASK_TITLE)).toList();
         List<String> columns = columns();
         Rounds.print("calls/s", "%.0f", all, columns, perSecond::median);
         Rounds.print(
-                OURS + ", relative to", "%.2f", others, columns, (name, column) -> perSecond.ratio(OURS, name, column));
+                HA_TASK_TITLE + ", relative to",
+                "%.2f",
+                others,
+                columns,
+                (name, column) -> perSecond.ratio(HA_TASK_TITLE, name, column));
         Rounds.print("p50, µs", "%.0f", all, columns, p50::median);
         Rounds.print("p99, µs", "%.0f", all, columns, p99::median);
         Rounds.print("CPU, µs per call", "%.0f", all, columns, cpu::median);

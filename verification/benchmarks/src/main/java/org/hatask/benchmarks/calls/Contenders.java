@@ -34,17 +34,17 @@ enum Contenders {
 
     private final String option;
     private final String title;
-    private final Supplier<Contender> maker;
+    private final Supplier<CallContender> factory;
     private final List<String> javaOptions = new ArrayList<>(List.of("-Xms512m", "-Xmx512m"));
 
-    Contenders(String option, String title, Supplier<Contender> maker) {
-        this(option, title, maker, List.of());
+    Contenders(String option, String title, Supplier<CallContender> factory) {
+        this(option, title, factory, List.of());
     }
 
-    Contenders(String option, String title, Supplier<Contender> maker, List<String> more) {
+    Contenders(String option, String title, Supplier<CallContender> factory, List<String> more) {
         this.option = option;
         this.title = title;
-        this.maker = maker;
+        this.factory = factory;
         this.javaOptions.addAll(more);
     }
 
@@ -69,8 +69,8 @@ enum Contenders {
         return System.getProperty("java.class.path");
     }
 
-    Contender make() {
-        return maker.get();
+    CallContender create() {
+        return factory.get();
     }
 
     /** Returns the JVM options. All contenders use the same, except for options that a library requires. */

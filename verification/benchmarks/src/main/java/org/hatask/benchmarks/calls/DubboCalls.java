@@ -9,41 +9,41 @@ import org.apache.dubbo.config.ServiceConfig;
 import org.apache.dubbo.config.bootstrap.DubboBootstrap;
 
 /** Uses Dubbo's own protocol with default settings, and fixed server addresses instead of a registry. */
-final class DubboCalls implements Contender {
+final class DubboCalls implements CallContender {
 
     /** The remote interface. Must be public, because Dubbo generates a proxy class. */
-    public interface Desk {
+    public interface WorkService {
         String work(String text, int number);
     }
 
     @Override
-    public AutoCloseable serve(Place place) {
-        ProtocolConfig protocol = new ProtocolConfig("dubbo", place.port());
+    public AutoCloseable startServer(ProcessPosition position) {
+        ProtocolConfig protocol = new ProtocolConfig("dubbo", position.port());
         protocol.setHost("127.0.0.1");
-        ServiceConfig<Desk> service = new ServiceConfig<>();
-        service.setInterface(Desk.class);
-        service.setRef(Contender::answer);
+        ServiceConfig<WorkService> service = new ServiceConfig<>();
+        service.setInterface(WorkService.class);
+        service.setRef(CallContender::execute);
         DubboBootstrap bootstrap = bootstrap().protocol(protocol).service(service);
         bootstrap.start();
         return bootstrap::stop;
     }
 
     @Override
-    public Caller call(Place place) {
-        ReferenceConfig<Desk> reference = new ReferenceConfig<>();
-        reference.setInterface(Desk.class);
-        reference.setUrl(place.serverPorts().stream()
+    public Caller startCaller(ProcessPosition position) {
+        ReferenceConfig<WorkService> reference = new ReferenceConfig<>();
+        reference.setInterface(WorkService.class);
+        reference.setUrl(position.serverPorts().stream()
                 .map(port -> "dubbo://127.0.0.1:" + port)
                 .collect(Collectors.joining(";")));
         reference.setLoadbalance("roundrobin");
         reference.setTimeout(10_000);
         DubboBootstrap bootstrap = bootstrap().reference(reference);
         bootstrap.start();
-        Desk desk = reference.get();
+        WorkService service = reference.get();
         return new Caller() {
             @Override
             public String work(String text, int number) {
-                return desk.work(text, number);
+                return service.work(text, number);
             }
 
             @Override

@@ -18,16 +18,16 @@ import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** Calls a {@code @HaTask} method with all default features enabled. The calling node accepts no tasks. */
-final class HaTaskCalls implements Contender {
+final class HaTaskCalls implements CallContender {
 
     /** The system property with the address of a database that coordinates instead of ZooKeeper. */
     static final String DATABASE = "database";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    @Import(Desk.class)
+    @Import(WorkService.class)
     static class Application {
 
         @Bean
@@ -37,15 +37,15 @@ final class HaTaskCalls implements Contender {
         }
     }
 
-    @Component("desk")
-    static class Desk {
+    @Component("service")
+    static class WorkService {
 
         @Value("${index}")
         private int index;
 
         @HaTask(retry = @Retry(maxAttempts = 3))
         public String work(String text, int number) {
-            return Contender.answer(text, number);
+            return CallContender.execute(text, number);
         }
 
         @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 3))
@@ -54,42 +54,42 @@ final class HaTaskCalls implements Contender {
         }
 
         @HaTask(retry = @Retry(maxAttempts = 3), slowAfter = "1m")
-        public String rest(int millis) {
-            return Contender.rest(millis);
+        public String longCall(int millis) {
+            return CallContender.sleep(millis);
         }
     }
 
     @Override
-    public AutoCloseable serve(Place place) {
-        return start(place);
+    public AutoCloseable startServer(ProcessPosition position) {
+        return start(position);
     }
 
     @Override
-    public Caller call(Place place) throws InterruptedException {
-        ConfigurableApplicationContext context = start(place);
+    public Caller startCaller(ProcessPosition position) throws InterruptedException {
+        ConfigurableApplicationContext context = start(position);
         HaCluster cluster = context.getBean(HaCluster.class);
-        long end = System.nanoTime() + PATIENCE.toNanos();
-        while (cluster.members().size() < place.ports().size()) {
+        long end = System.nanoTime() + JOIN_TIMEOUT.toNanos();
+        while (cluster.members().size() < position.ports().size()) {
             if (System.nanoTime() - end > 0) {
-                throw new IllegalStateException("Members after " + PATIENCE + ": " + cluster.members());
+                throw new IllegalStateException("Members after " + JOIN_TIMEOUT + ": " + cluster.members());
             }
             Thread.sleep(10);
         }
-        Desk desk = context.getBean(Desk.class);
+        WorkService service = context.getBean(WorkService.class);
         return new Caller() {
             @Override
             public String work(String text, int number) {
-                return desk.work(text, number);
+                return service.work(text, number);
             }
 
             @Override
-            public String rest(int millis) {
-                return desk.rest(millis);
+            public String longCall(int millis) {
+                return service.longCall(millis);
             }
 
             @Override
             public int master() {
-                return desk.master();
+                return service.master();
             }
 
             @Override
@@ -99,16 +99,16 @@ final class HaTaskCalls implements Contender {
         };
     }
 
-    private static ConfigurableApplicationContext start(Place place) {
+    private static ConfigurableApplicationContext start(ProcessPosition position) {
         return WebApplication.start(
                 Application.class,
-                place,
+                position,
                 List.of(
-                        "index=" + place.index(),
-                        "ha.node.id=node-" + place.index(),
-                        "ha.node.accepts-tasks=" + !place.isCaller(),
+                        "index=" + position.index(),
+                        "ha.node.id=node-" + position.index(),
+                        "ha.node.accepts-tasks=" + !position.isCaller(),
                         System.getProperty(DATABASE) != null
                                 ? "ha.coordination.type=jdbc"
-                                : "ha.zookeeper.connect-string=127.0.0.1:" + place.zooKeeperPort()));
+                                : "ha.zookeeper.connect-string=127.0.0.1:" + position.zooKeeperPort()));
     }
 }

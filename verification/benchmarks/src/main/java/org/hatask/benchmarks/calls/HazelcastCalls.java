@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * Uses Hazelcast's executor round robin from a lite member, with Hazelcast's fastest serialization. Long calls use a separate
  * executor, as Hazelcast's documentation recommends.
  */
-final class HazelcastCalls implements Contender {
+final class HazelcastCalls implements CallContender {
 
     /** The JVM options that Hazelcast's documentation requires. */
     static final List<String> JAVA_OPTIONS = List.of(
@@ -49,7 +49,7 @@ final class HazelcastCalls implements Contender {
 
         @Override
         public String call() {
-            return Contender.answer(text, number);
+            return CallContender.execute(text, number);
         }
 
         @Override
@@ -76,17 +76,17 @@ final class HazelcastCalls implements Contender {
     }
 
     @Override
-    public AutoCloseable serve(Place place) {
-        HazelcastInstance instance = Hazelcast.newHazelcastInstance(config(place));
+    public AutoCloseable startServer(ProcessPosition position) {
+        HazelcastInstance instance = Hazelcast.newHazelcastInstance(config(position));
         return instance::shutdown;
     }
 
     @Override
-    public Caller call(Place place) {
+    public Caller startCaller(ProcessPosition position) {
         HazelcastInstance instance =
-                Hazelcast.newHazelcastInstance(config(place).setLiteMember(true));
+                Hazelcast.newHazelcastInstance(config(position).setLiteMember(true));
         AtomicReference<List<Member>> servers = new AtomicReference<>(servers(instance));
-        if (servers.get().size() != place.serverPorts().size()) {
+        if (servers.get().size() != position.serverPorts().size()) {
             throw new IllegalStateException("Members: " + servers);
         }
         instance.getCluster().addMembershipListener(new MembershipAdapter() {
@@ -105,7 +105,7 @@ final class HazelcastCalls implements Contender {
             }
 
             @Override
-            public String rest(int millis) throws Exception {
+            public String longCall(int millis) throws Exception {
                 return submit(longOnes, new Work("", -millis));
             }
 
@@ -128,18 +128,18 @@ final class HazelcastCalls implements Contender {
                 .toList();
     }
 
-    private static Config config(Place place) {
+    private static Config config(ProcessPosition position) {
         Config config = new Config().setClusterName("benchmark");
         config.setProperty("hazelcast.phone.home.enabled", "false");
         config.setProperty("hazelcast.logging.type", "slf4j");
         config.getSerializationConfig().addDataSerializableFactory(Work.FACTORY, id -> new Work());
-        config.getNetworkConfig().setPort(place.port()).setPortAutoIncrement(false);
+        config.getNetworkConfig().setPort(position.port()).setPortAutoIncrement(false);
         config.getNetworkConfig().getInterfaces().setEnabled(true).addInterface("127.0.0.1");
         JoinConfig join = config.getNetworkConfig().getJoin();
         join.getAutoDetectionConfig().setEnabled(false);
         join.getMulticastConfig().setEnabled(false);
         join.getTcpIpConfig().setEnabled(true);
-        place.ports().forEach(port -> join.getTcpIpConfig().addMember("127.0.0.1:" + port));
+        position.ports().forEach(port -> join.getTcpIpConfig().addMember("127.0.0.1:" + port));
         return config;
     }
 }

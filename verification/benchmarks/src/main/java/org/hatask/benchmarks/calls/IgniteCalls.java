@@ -12,7 +12,7 @@ import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 
 /** Uses Ignite's compute grid from a client node. Ignite balances round robin by default. */
-final class IgniteCalls implements Contender {
+final class IgniteCalls implements CallContender {
 
     /** The JVM options that Ignite's documentation requires. */
     static final List<String> JAVA_OPTIONS = Stream.of(
@@ -36,18 +36,18 @@ final class IgniteCalls implements Contender {
             .toList();
 
     @Override
-    public AutoCloseable serve(Place place) {
-        return Ignition.start(config(place));
+    public AutoCloseable startServer(ProcessPosition position) {
+        return Ignition.start(config(position));
     }
 
     @Override
-    public Caller call(Place place) {
-        Ignite ignite = Ignition.start(config(place).setClientMode(true));
+    public Caller startCaller(ProcessPosition position) {
+        Ignite ignite = Ignition.start(config(position).setClientMode(true));
         IgniteCompute compute = ignite.compute(ignite.cluster().forServers());
         return new Caller() {
             @Override
             public String work(String text, int number) {
-                return compute.call(() -> Contender.answer(text, number));
+                return compute.call(() -> CallContender.execute(text, number));
             }
 
             @Override
@@ -57,19 +57,19 @@ final class IgniteCalls implements Contender {
         };
     }
 
-    private static IgniteConfiguration config(Place place) {
+    private static IgniteConfiguration config(ProcessPosition position) {
         List<String> servers =
-                place.serverPorts().stream().map(port -> "127.0.0.1:" + port).toList();
+                position.serverPorts().stream().map(port -> "127.0.0.1:" + port).toList();
         TcpDiscoverySpi discovery =
                 new TcpDiscoverySpi().setIpFinder(new TcpDiscoveryVmIpFinder().setAddresses(servers));
-        if (!place.isCaller()) {
-            discovery.setLocalPort(place.port()).setLocalPortRange(0);
+        if (!position.isCaller()) {
+            discovery.setLocalPort(position.port()).setLocalPortRange(0);
         }
         return new IgniteConfiguration()
-                .setIgniteInstanceName("benchmark-" + place.index())
+                .setIgniteInstanceName("benchmark-" + position.index())
                 .setLocalHost("127.0.0.1")
                 .setDiscoverySpi(discovery)
-                .setCommunicationSpi(new TcpCommunicationSpi().setLocalPort(place.port() + 1))
+                .setCommunicationSpi(new TcpCommunicationSpi().setLocalPort(position.port() + 1))
                 .setWorkDirectory(System.getProperty("java.io.tmpdir"))
                 .setGridLogger(new NullLogger())
                 .setMetricsLogFrequency(0);

@@ -22,38 +22,42 @@ public final class MixedBenchmark {
         int rounds = arguments.number("rounds", 3, 1);
         int millis = arguments.number("millis", 2500, 100);
         int perSecond = arguments.number("per-second", 800, 1);
-        int places = Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
-        int resting = arguments.number("resting", 2 * Team.SERVERS * places, 1);
-        int restMillis = arguments.number("rest-millis", 2000, 1);
+        int slots = Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
+        int longCallers = arguments.number("resting", 2 * ProcessGroup.SERVERS * slots, 1);
+        int longMillis = arguments.number("rest-millis", 2000, 1);
         int largePerSecond = arguments.number("large-per-second", 20, 1);
         int largeBytes = arguments.number("large-bytes", 1 << 20, 1);
         int warmUpSeconds = arguments.number("warm-up-seconds", 12, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task,dubbo,hazelcast"));
         List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
-        arguments.nothingElse();
-        List<Load.Mix> mixes = List.of(
-                new Load.Mix(millis, perSecond, 0, 0, 0, 0),
-                new Load.Mix(millis, perSecond, resting, restMillis, 0, 0),
-                new Load.Mix(millis, perSecond, 0, 0, largePerSecond, largeBytes),
-                new Load.Mix(millis, perSecond, resting, restMillis, largePerSecond, largeBytes));
+        arguments.rejectUnknownOptions();
+        List<LoadGenerator.Mix> mixes = List.of(
+                new LoadGenerator.Mix(millis, perSecond, 0, 0, 0, 0),
+                new LoadGenerator.Mix(millis, perSecond, longCallers, longMillis, 0, 0),
+                new LoadGenerator.Mix(millis, perSecond, 0, 0, largePerSecond, largeBytes),
+                new LoadGenerator.Mix(millis, perSecond, longCallers, longMillis, largePerSecond, largeBytes));
         new MixedBenchmark().run(rounds, contenders, mixes, warmUpSeconds, javaOptions);
     }
 
     private void run(
-            int rounds, List<Contenders> contenders, List<Load.Mix> mixes, int warmUpSeconds, List<String> javaOptions)
+            int rounds,
+            List<Contenders> contenders,
+            List<LoadGenerator.Mix> mixes,
+            int warmUpSeconds,
+            List<String> javaOptions)
             throws Exception {
-        try (Teams teams = new Teams()) {
+        try (ProcessGroups groups = new ProcessGroups()) {
             for (Contenders contender : contenders) {
-                Team team = teams.start(contender, javaOptions);
+                ProcessGroup group = groups.start(contender, javaOptions);
 
-                team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
-                team.caller().ask("mixed " + mixes.get(mixes.size() - 1));
+                group.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+                group.caller().request("mixed " + mixes.get(mixes.size() - 1));
             }
             for (int round = 1; round <= rounds; round++) {
                 System.out.println("round " + round);
-                for (Team team : teams) {
-                    for (Load.Mix mix : mixes) {
-                        measure(team, mix);
+                for (ProcessGroup group : groups) {
+                    for (LoadGenerator.Mix mix : mixes) {
+                        measure(group, mix);
                     }
                 }
             }
@@ -61,9 +65,10 @@ public final class MixedBenchmark {
         print();
     }
 
-    private void measure(Team team, Load.Mix mix) throws Exception {
-        Load.Measured measured = Load.Measured.parse(team.caller().ask("mixed " + mix));
-        String name = team.contender().title();
+    private void measure(ProcessGroup group, LoadGenerator.Mix mix) throws Exception {
+        LoadGenerator.Measurement measured =
+                LoadGenerator.Measurement.parse(group.caller().request("mixed " + mix));
+        String name = group.contender().title();
         String column = column(mix);
         System.out.printf(
                 Locale.ROOT,
@@ -82,15 +87,15 @@ public final class MixedBenchmark {
         }
     }
 
-    private static String column(Load.Mix mix) {
-        List<String> beside = new ArrayList<>();
-        if (mix.resting() > 0) {
-            beside.add("long");
+    private static String column(LoadGenerator.Mix mix) {
+        List<String> background = new ArrayList<>();
+        if (mix.longCallers() > 0) {
+            background.add("long");
         }
         if (mix.largePerSecond() > 0) {
-            beside.add("large");
+            background.add("large");
         }
-        return beside.isEmpty() ? ALONE : "beside " + String.join(" and ", beside);
+        return background.isEmpty() ? ALONE : "beside " + String.join(" and ", background);
     }
 
     private void print() {

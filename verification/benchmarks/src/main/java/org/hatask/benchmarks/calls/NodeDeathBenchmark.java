@@ -41,7 +41,7 @@ public final class NodeDeathBenchmark {
         int warmUpSeconds = arguments.number("warm-up-seconds", 15, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task,dubbo,hazelcast"));
         List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         NodeDeathBenchmark benchmark = new NodeDeathBenchmark(callers, after, warmUpSeconds);
         for (int round = 1; round <= number; round++) {
             for (Contenders contender : contenders) {
@@ -52,23 +52,23 @@ public final class NodeDeathBenchmark {
     }
 
     private void measure(Contenders contender, List<String> javaOptions) throws Exception {
-        try (Team team = new Team(contender, javaOptions)) {
-            team.start();
-            team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
-            measureCalls(team);
-            measureTask(team);
+        try (ProcessGroup group = new ProcessGroup(contender, javaOptions)) {
+            group.start();
+            group.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+            measureCalls(group);
+            measureTask(group);
         }
     }
 
-    private void measureCalls(Team team) throws Exception {
-        Child caller = team.caller();
-        caller.tell("watch " + callers + " 10 " + (MILLIS + afterMillis));
+    private void measureCalls(ProcessGroup group) throws Exception {
+        ChildProcess caller = group.caller();
+        caller.send("watch " + callers + " 10 " + (MILLIS + afterMillis));
         Thread.sleep(MILLIS);
         long killed = System.nanoTime();
-        team.killServer();
-        Timeline seen = Timeline.parse(caller.answer());
-        int back = seen.millisUntil(0.8 * seen.atTheEnd(), killed);
-        String name = team.contender().title();
+        group.killServer();
+        CompletionTimeline seen = CompletionTimeline.parse(caller.readResponse());
+        int back = seen.millisUntil(0.8 * seen.finalRate(), killed);
+        String name = group.contender().title();
         System.out.printf(
                 Locale.ROOT,
                 "  %-11s %d failed, longest gap %d ms, slowest call %.0f ms, back after %d ms, at the end %.0f/s%n",
@@ -77,7 +77,7 @@ public final class NodeDeathBenchmark {
                 seen.longestGapAfter(killed),
                 seen.slowestMillis(),
                 back,
-                seen.atTheEnd() * 1000);
+                seen.finalRate() * 1000);
         rounds.add(name, FAILED, seen.failures());
         rounds.add(name, GAP, seen.longestGapAfter(killed));
         rounds.add(name, SLOWEST, seen.slowestMillis());
@@ -85,17 +85,17 @@ public final class NodeDeathBenchmark {
     }
 
     /** Starts one long task on each remaining server, and then kills one of these servers. */
-    private void measureTask(Team team) throws Exception {
-        Child caller = team.caller();
-        caller.tell("rest " + (Team.SERVERS - 1) + " " + TASK_MILLIS);
+    private void measureTask(ProcessGroup group) throws Exception {
+        ChildProcess caller = group.caller();
+        caller.send("rest " + (ProcessGroup.SERVERS - 1) + " " + TASK_MILLIS);
         Thread.sleep(1000);
         long killed = System.nanoTime();
-        team.killServer();
-        long[] after = Arrays.stream(caller.answer().split(" "))
+        group.killServer();
+        long[] after = Arrays.stream(caller.readResponse().split(" "))
                 .mapToLong(Long::parseLong)
                 .filter(began -> began - killed > 0)
                 .toArray();
-        String name = team.contender().title();
+        String name = group.contender().title();
         if (after.length != 1) {
             System.out.printf(
                     Locale.ROOT,

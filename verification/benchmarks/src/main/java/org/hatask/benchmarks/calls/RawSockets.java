@@ -20,13 +20,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * The baseline: plain blocking sockets. Every calling thread has its own connection to every server, and a server has one
  * thread per connection. No work passes between threads.
  */
-final class RawSockets implements Contender {
+final class RawSockets implements CallContender {
 
     private static final int BUFFER = 16 * 1024;
 
     @Override
-    public AutoCloseable serve(Place place) throws IOException {
-        ServerSocket server = new ServerSocket(place.port(), 256, InetAddress.getLoopbackAddress());
+    public AutoCloseable startServer(ProcessPosition position) throws IOException {
+        ServerSocket server = new ServerSocket(position.port(), 256, InetAddress.getLoopbackAddress());
         daemon(() -> {
             while (true) {
                 Socket socket = server.accept();
@@ -58,16 +58,17 @@ final class RawSockets implements Contender {
         try (Connection connection = new Connection(socket)) {
             while (true) {
                 String text = connection.readText();
-                connection.writeText(Contender.answer(text, connection.in.readInt()));
+                connection.writeText(CallContender.execute(text, connection.in.readInt()));
                 connection.out.flush();
             }
         }
     }
 
     @Override
-    public Caller call(Place place) {
+    public Caller startCaller(ProcessPosition position) {
         Queue<Connection> all = new ConcurrentLinkedQueue<>();
-        ThreadLocal<Turn> turns = ThreadLocal.withInitial(() -> new Turn(place.serverPorts(), all));
+        ThreadLocal<RoundRobinConnections> turns =
+                ThreadLocal.withInitial(() -> new RoundRobinConnections(position.serverPorts(), all));
         return new Caller() {
             @Override
             public String work(String text, int number) throws IOException {
@@ -88,13 +89,13 @@ final class RawSockets implements Contender {
     }
 
     /** The connections of one thread. */
-    private static final class Turn {
+    private static final class RoundRobinConnections {
 
         private final List<Connection> connections;
         private int next;
 
-        Turn(List<Integer> ports, Queue<Connection> all) {
-            connections = ports.stream().map(Turn::connect).toList();
+        RoundRobinConnections(List<Integer> ports, Queue<Connection> all) {
+            connections = ports.stream().map(RoundRobinConnections::connect).toList();
             all.addAll(connections);
         }
 

@@ -14,13 +14,13 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /** A hand-written alternative: a controller, and a {@code RestClient} that calls the servers round robin. */
-final class RestCalls implements Contender {
+final class RestCalls implements CallContender {
 
-    record Order(String text, int number) {}
+    record WorkRequest(String text, int number) {}
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    @Import(Desk.class)
+    @Import(WorkController.class)
     static class Application {
 
         @Bean
@@ -31,22 +31,22 @@ final class RestCalls implements Contender {
     }
 
     @RestController
-    static class Desk {
+    static class WorkController {
 
         @PostMapping("/work")
-        String work(@RequestBody Order order) {
-            return Contender.answer(order.text(), order.number());
+        String work(@RequestBody WorkRequest order) {
+            return CallContender.execute(order.text(), order.number());
         }
     }
 
     @Override
-    public AutoCloseable serve(Place place) {
-        return start(place);
+    public AutoCloseable startServer(ProcessPosition position) {
+        return start(position);
     }
 
     @Override
-    public Caller call(Place place) {
-        ConfigurableApplicationContext context = start(place);
+    public Caller startCaller(ProcessPosition position) {
+        ConfigurableApplicationContext context = start(position);
         RestClient client =
                 context.getBean(RestClient.Builder.class).baseUrl("http://desk").build();
         return new Caller() {
@@ -54,7 +54,7 @@ final class RestCalls implements Contender {
             public String work(String text, int number) {
                 return client.post()
                         .uri("/work")
-                        .body(new Order(text, number))
+                        .body(new WorkRequest(text, number))
                         .retrieve()
                         .body(String.class);
             }
@@ -66,13 +66,13 @@ final class RestCalls implements Contender {
         };
     }
 
-    private static ConfigurableApplicationContext start(Place place) {
-        Stream<String> servers = IntStream.range(0, place.serverPorts().size())
+    private static ConfigurableApplicationContext start(ProcessPosition position) {
+        Stream<String> servers = IntStream.range(0, position.serverPorts().size())
                 .mapToObj(i -> "spring.cloud.discovery.client.simple.instances.desk[" + i + "].uri=http://127.0.0.1:"
-                        + place.serverPorts().get(i));
+                        + position.serverPorts().get(i));
         return WebApplication.start(
                 Application.class,
-                place,
+                position,
                 Stream.concat(Stream.of("ha.enabled=false"), servers).toList());
     }
 }

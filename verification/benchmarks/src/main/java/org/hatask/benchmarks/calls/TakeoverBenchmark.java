@@ -18,7 +18,7 @@ public final class TakeoverBenchmark {
     /** How long calls run before the master fails. */
     private static final int LEAD_MILLIS = 1000;
 
-    private enum End {
+    private enum MasterFailure {
         KILLED("killed", 2000),
         FROZEN("frozen", 12_000),
         STOPPED("stopped gracefully", 2000);
@@ -26,17 +26,17 @@ public final class TakeoverBenchmark {
         private final String title;
         private final int watchedMillis;
 
-        End(String title, int watchedMillis) {
+        MasterFailure(String title, int watchedMillis) {
             this.title = title;
             this.watchedMillis = watchedMillis;
         }
     }
 
     private final int callers;
-    private final List<End> ends;
+    private final List<MasterFailure> ends;
     private final Rounds gaps = new Rounds();
 
-    private TakeoverBenchmark(int callers, List<End> ends) {
+    private TakeoverBenchmark(int callers, List<MasterFailure> ends) {
         this.ends = ends;
         this.callers = callers;
     }
@@ -48,13 +48,13 @@ public final class TakeoverBenchmark {
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task"));
         List<String> javaOptions = new ArrayList<>(Arguments.words(arguments.text("java-options", "")));
         int databaseSession = arguments.number("database-session-seconds", 0, 0);
-        List<End> ends = Stream.of(arguments
+        List<MasterFailure> ends = Stream.of(arguments
                         .text("ends", "killed,frozen,stopped")
                         .toUpperCase(Locale.ROOT)
                         .split(","))
-                .map(End::valueOf)
+                .map(MasterFailure::valueOf)
                 .toList();
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         if (databaseSession > 0 && contenders.size() > 1) {
             throw new IllegalArgumentException(
                     "Several contenders cannot share the coordination database. Select one with --only.");
@@ -78,17 +78,17 @@ public final class TakeoverBenchmark {
 
     private void run(int rounds, List<Contenders> contenders, int warmUpSeconds, List<String> javaOptions)
             throws Exception {
-        try (Teams teams = new Teams()) {
+        try (ProcessGroups groups = new ProcessGroups()) {
             for (Contenders contender : contenders) {
-                Team team = teams.start(contender, javaOptions);
+                ProcessGroup group = groups.start(contender, javaOptions);
 
-                team.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
+                group.warmUp(List.of(10), Integer.MAX_VALUE, warmUpSeconds);
             }
             for (int round = 1; round <= rounds; round++) {
                 System.out.println("round " + round);
-                for (End end : ends) {
-                    for (Team team : teams) {
-                        measure(team, end);
+                for (MasterFailure end : ends) {
+                    for (ProcessGroup group : groups) {
+                        measure(group, end);
                     }
                 }
             }
@@ -99,17 +99,17 @@ public final class TakeoverBenchmark {
         System.out.println();
     }
 
-    private void measure(Team team, End end) throws Exception {
-        Child caller = team.caller();
+    private void measure(ProcessGroup group, MasterFailure end) throws Exception {
+        ChildProcess caller = group.caller();
         // Warm up the code path of calls to the master, as in a running application.
-        caller.ask("watch-master " + callers + " " + LEAD_MILLIS);
-        team.settle();
-        int index = Integer.parseInt(caller.ask("master"));
+        caller.request("watch-master " + callers + " " + LEAD_MILLIS);
+        group.awaitCompilersIdle();
+        int index = Integer.parseInt(caller.request("master"));
         if (index < 0) {
             throw new IllegalStateException("There is no master");
         }
-        Child master = team.server(index);
-        caller.tell("watch-master " + callers + " " + (LEAD_MILLIS + end.watchedMillis));
+        ChildProcess master = group.server(index);
+        caller.send("watch-master " + callers + " " + (LEAD_MILLIS + end.watchedMillis));
         Thread.sleep(LEAD_MILLIS);
         long ended = System.nanoTime();
         switch (end) {
@@ -117,17 +117,17 @@ public final class TakeoverBenchmark {
             case FROZEN -> master.pause();
             case STOPPED -> master.close();
         }
-        Timeline seen = Timeline.parse(caller.answer());
-        String name = team.contender().title();
+        CompletionTimeline seen = CompletionTimeline.parse(caller.readResponse());
+        String name = group.contender().title();
         int gap = seen.longestGapAfter(ended);
         System.out.printf(Locale.ROOT, "  %-14s %-16s %5d ms, %d failed%n", name, end.title, gap, seen.failures());
         gaps.add(name, end.title, gap);
-        if (end == End.FROZEN) {
+        if (end == MasterFailure.FROZEN) {
             master.resume();
         } else {
-            team.replace(index);
+            group.replace(index);
         }
         // A restarted process needs to warm up, and a resumed process needs time to detect that it was deposed.
-        team.warmUp(List.of(10), Integer.MAX_VALUE, 5);
+        group.warmUp(List.of(10), Integer.MAX_VALUE, 5);
     }
 }

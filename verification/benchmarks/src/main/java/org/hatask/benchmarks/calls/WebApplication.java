@@ -13,8 +13,9 @@ public final class WebApplication {
 
     private WebApplication() {}
 
-    static ConfigurableApplicationContext start(Class<?> configuration, Place place, List<String> properties) {
-        return start(configuration, place.port(), properties);
+    static ConfigurableApplicationContext start(
+            Class<?> configuration, ProcessPosition position, List<String> properties) {
+        return start(configuration, position.port(), properties);
     }
 
     /** @param port 0 selects a free port */

@@ -15,7 +15,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * Runs db-scheduler with its recommended settings for high throughput on PostgreSQL: lock-and-fetch with one to four queued
  * tasks per thread, and immediate execution of submitted tasks.
  */
-final class DbScheduler implements Contender {
+final class DbScheduler implements DurableContender {
 
     /** The table and indexes from db-scheduler's documentation. */
     private static final String TABLE = """

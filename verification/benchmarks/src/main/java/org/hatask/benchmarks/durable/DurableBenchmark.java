@@ -29,14 +29,14 @@ public final class DurableBenchmark {
     private static final String THROUGH = "through/s";
     private static final List<String> COLUMNS = List.of(SUBMITTED, BULK, BACKLOG, THROUGH);
 
-    private static final String OURS = "HA Task, PostgreSQL";
+    private static final String HA_TASK_TITLE = "HA Task, PostgreSQL";
     private static final String ARGUMENT = "an order of a hundred shares, for one desk";
-    private static final int IN_BULK = 100;
+    private static final int BATCH_SIZE = 100;
 
     /** The number of unmeasured rounds. With fewer, JIT compilation dominates the result. */
-    private static final int WARM_UP = 2;
+    private static final int WARM_UP_ROUNDS = 2;
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(2);
 
     private final Options options;
     private final PostgreSql server;
@@ -47,14 +47,14 @@ public final class DurableBenchmark {
         static Options of(Arguments arguments) {
             Options options = new Options(
                     arguments.number("rounds", 3, 1),
-                    arguments.number("tasks", 3000, IN_BULK),
+                    arguments.number("tasks", 3000, BATCH_SIZE),
                     arguments.number("threads", 16, 1),
                     arguments.number("submitters", 16, 1),
                     arguments.number("millis", 0, 0),
                     Set.of(arguments
                             .text("only", "jdbc,zookeeper,memory,db-scheduler,jobrunr")
                             .split(",")));
-            arguments.nothingElse();
+            arguments.rejectUnknownOptions();
             return options;
         }
     }
@@ -67,7 +67,7 @@ public final class DurableBenchmark {
     public static void run(Arguments arguments) throws Exception {
         Options options = Options.of(arguments);
         try (PostgreSql server = PostgreSql.start()) {
-            Work.takes(options.millis());
+            Work.setDurationMillis(options.millis());
             new DurableBenchmark(options, server).run();
         }
     }
@@ -78,19 +78,19 @@ public final class DurableBenchmark {
                 "PostgreSQL %s, fsync %s, synchronous_commit %s; a single commit takes %.2f ms. %d "
                         + "processors, load %.1f.%n%d rounds after %d to warm up, %d tasks per stage (fewer with "
                         + "ZooKeeper), %d threads execute, %d submit, a task takes %d ms.%n",
-                server.tell("version"),
-                server.tell("fsync"),
-                server.tell("synchronous_commit"),
+                server.setting("version"),
+                server.setting("fsync"),
+                server.setting("synchronous_commit"),
                 server.commitMillis(),
                 Runtime.getRuntime().availableProcessors(),
                 load(),
                 options.rounds(),
-                WARM_UP,
+                WARM_UP_ROUNDS,
                 options.tasks(),
                 options.threads(),
                 options.submitters(),
                 options.millis());
-        for (int round = 1 - WARM_UP; round <= options.rounds(); round++) {
+        for (int round = 1 - WARM_UP_ROUNDS; round <= options.rounds(); round++) {
             System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
             measureAll(round > 0);
         }
@@ -107,7 +107,7 @@ public final class DurableBenchmark {
         int threads = options.threads();
         // Stay within the number of tasks that a node may submit to ZooKeeper at once.
         int few = Math.min(options.tasks(), 300);
-        measure(counts, "jdbc", OURS, options.tasks(), true, pool -> HaTaskNode.inDatabase(pool, threads));
+        measure(counts, "jdbc", HA_TASK_TITLE, options.tasks(), true, pool -> HaTaskNode.inDatabase(pool, threads));
         measure(counts, "db-scheduler", "db-scheduler", options.tasks(), true, pool -> new DbScheduler(pool, threads));
         measure(counts, "jobrunr", "JobRunr", options.tasks(), true, pool -> new JobRunrServer(pool, threads));
         measure(counts, "zookeeper", "HA Task, ZooKeeper", few, false, pool -> HaTaskNode.inZooKeeper(threads));
@@ -115,10 +115,10 @@ public final class DurableBenchmark {
     }
 
     /** The CPU time of this process and of the database. */
-    private record Cpu(Duration here, Duration database) {
+    private record Cpu(Duration jvm, Duration database) {
 
         Cpu minus(Cpu before) {
-            return new Cpu(here.minus(before.here), database.minus(before.database));
+            return new Cpu(jvm.minus(before.jvm), database.minus(before.database));
         }
     }
 
@@ -127,26 +127,26 @@ public final class DurableBenchmark {
         return new Cpu(here, server.cpu());
     }
 
-    private interface Opening {
-        Contender open(HikariDataSource pool) throws Exception;
+    private interface ContenderFactory {
+        DurableContender open(HikariDataSource pool) throws Exception;
     }
 
-    private void measure(boolean counts, String option, String name, int tasks, boolean bulk, Opening opening)
+    private void measure(boolean counts, String option, String name, int tasks, boolean bulk, ContenderFactory factory)
             throws Exception {
         if (!options.only().contains(option)) {
             return;
         }
         HikariDataSource pool = server.newDatabase(options.threads() + options.submitters());
-        try (Contender contender = opening.open(pool)) {
+        try (DurableContender contender = factory.open(pool)) {
             Stages stages = new Stages(contender, tasks);
             // Exclude one-time initialization from the measurement.
-            stages.through(50);
-            double submitted = stages.submitted();
+            stages.measureEndToEnd(50);
+            double submitted = stages.measureSubmission();
             Cpu before = cpu();
-            double backlog = stages.backlog();
+            double backlog = stages.measureBacklog();
             Cpu used = cpu().minus(before);
-            double through = stages.through(tasks);
-            OptionalDouble inBulk = bulk ? OptionalDouble.of(stages.inBulk()) : OptionalDouble.empty();
+            double through = stages.measureEndToEnd(tasks);
+            OptionalDouble inBulk = bulk ? OptionalDouble.of(stages.measureBatchSubmission()) : OptionalDouble.empty();
             System.out.printf(
                     Locale.ROOT,
                     "  %-20s %6.0f submitted/s, %6.0f backlog/s (CPU per task: %4.0f µs in the JVM, %4.0f µs in"
@@ -154,7 +154,7 @@ public final class DurableBenchmark {
                     name,
                     submitted,
                     backlog,
-                    used.here().toNanos() / 1e3 / tasks,
+                    used.jvm().toNanos() / 1e3 / tasks,
                     used.database().toNanos() / 1e3 / tasks,
                     through);
             if (counts) {
@@ -171,46 +171,46 @@ public final class DurableBenchmark {
     /** The measurements of one contender, in the order in which they run. Each returns tasks per second. */
     private final class Stages {
 
-        private final Contender contender;
+        private final DurableContender contender;
         private final int tasks;
 
-        Stages(Contender contender, int tasks) {
+        Stages(DurableContender contender, int tasks) {
             this.contender = contender;
             this.tasks = tasks;
         }
 
         /** Measures submission while execution is paused. */
-        double submitted() throws Exception {
+        double measureSubmission() throws Exception {
             Work.reset();
             contender.pause();
             return submit(tasks, 1);
         }
 
         /** Measures the execution of the submitted tasks, from the first start until the last completion is stored. */
-        double backlog() throws Exception {
+        double measureBacklog() throws Exception {
             contender.resume();
-            awaitEnd(tasks);
+            awaitCompletion(tasks);
             return perSecond(tasks, Work.firstNanos());
         }
 
         /** Measures from the first submission until the last completion is stored. */
-        double through(int some) throws Exception {
+        double measureEndToEnd(int count) throws Exception {
             Work.reset();
             long start = System.nanoTime();
-            submit(some, 1);
-            awaitEnd(some);
-            return perSecond(some, start);
+            submit(count, 1);
+            awaitCompletion(count);
+            return perSecond(count, start);
         }
 
-        double inBulk() throws Exception {
+        double measureBatchSubmission() throws Exception {
             contender.pause();
-            return submit(tasks, IN_BULK);
+            return submit(tasks, BATCH_SIZE);
         }
 
-        private double submit(int some, int atOnce) throws Exception {
+        private double submit(int count, int atOnce) throws Exception {
             List<String> arguments =
                     IntStream.range(0, atOnce).mapToObj(i -> ARGUMENT).toList();
-            AtomicInteger left = new AtomicInteger(some / atOnce);
+            AtomicInteger left = new AtomicInteger(count / atOnce);
             long start = System.nanoTime();
             inThreads(() -> {
                 while (left.getAndDecrement() > 0) {
@@ -222,20 +222,20 @@ public final class DurableBenchmark {
                 }
                 return null;
             });
-            return perSecond(some / atOnce * atOnce, start);
+            return perSecond(count / atOnce * atOnce, start);
         }
 
-        private void awaitEnd(int some) throws Exception {
-            long end = System.nanoTime() + PATIENCE.toNanos();
-            while (Work.calls() < some || contender.unfinished() > 0) {
+        private void awaitCompletion(int count) throws Exception {
+            long end = System.nanoTime() + COMPLETION_TIMEOUT.toNanos();
+            while (Work.calls() < count || contender.unfinished() > 0) {
                 if (System.nanoTime() - end > 0) {
-                    throw new IllegalStateException("Of " + some + " tasks, " + Work.calls() + " were executed in "
-                            + PATIENCE + " and " + contender.unfinished() + " have not finished.");
+                    throw new IllegalStateException("Of " + count + " tasks, " + Work.calls() + " were executed in "
+                            + COMPLETION_TIMEOUT + " and " + contender.unfinished() + " have not finished.");
                 }
                 Thread.sleep(2);
             }
-            if (Work.calls() != some) {
-                throw new IllegalStateException(Work.calls() + " calls for " + some + " tasks");
+            if (Work.calls() != count) {
+                throw new IllegalStateException(Work.calls() + " calls for " + count + " tasks");
             }
         }
     }
@@ -265,12 +265,12 @@ public final class DurableBenchmark {
         for (String name : rounds.subjects()) {
             System.out.println("| " + name + " | " + row(column -> text(rounds.median(name, column), "%.0f")) + " |");
         }
-        System.out.println(
-                "\n| " + OURS + ", relative to | " + String.join(" | ", COLUMNS) + " |\n|---|---:|---:|---:|---:|");
+        System.out.println("\n| " + HA_TASK_TITLE + ", relative to | " + String.join(" | ", COLUMNS)
+                + " |\n|---|---:|---:|---:|---:|");
         for (String name : rounds.subjects()) {
-            if (!name.equals(OURS)) {
-                System.out.println(
-                        "| " + name + " | " + row(column -> text(rounds.ratio(OURS, name, column), "%.2f")) + " |");
+            if (!name.equals(HA_TASK_TITLE)) {
+                System.out.println("| " + name + " | "
+                        + row(column -> text(rounds.ratio(HA_TASK_TITLE, name, column), "%.2f")) + " |");
             }
         }
         System.out.println();

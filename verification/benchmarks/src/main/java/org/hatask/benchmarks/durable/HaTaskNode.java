@@ -26,15 +26,15 @@ import org.springframework.stereotype.Component;
 import org.springframework.util.FileSystemUtils;
 
 /** Runs a single HA Task node with all default features enabled. */
-final class HaTaskNode implements Contender {
+final class HaTaskNode implements DurableContender {
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    @Import(Desk.class)
+    @Import(WorkService.class)
     static class Application {}
 
-    @Component("desk")
-    static class Desk {
+    @Component("service")
+    static class WorkService {
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
         public void work(String argument) {
@@ -44,7 +44,7 @@ final class HaTaskNode implements Contender {
 
     private final Path zooKeeperData;
     private final ConfigurableApplicationContext context;
-    private final Desk desk;
+    private final WorkService service;
     private final HaTasks tasks;
     private final TaskManager manager;
 
@@ -80,7 +80,7 @@ final class HaTaskNode implements Contender {
                     }
                 })
                 .run();
-        desk = context.getBean(Desk.class);
+        service = context.getBean(WorkService.class);
         tasks = context.getBean(HaTasks.class);
         manager = context.getBean(TaskManager.class);
     }
@@ -101,23 +101,23 @@ final class HaTaskNode implements Contender {
 
     @Override
     public void pause() {
-        manager.pause("desk.work");
+        manager.pause("service.work");
     }
 
     @Override
     public void resume() {
-        manager.resume("desk.work");
+        manager.resume("service.work");
     }
 
     @Override
     public void submit(String argument) {
-        desk.work(argument);
+        service.work(argument);
     }
 
     @Override
     public void submitAll(List<String> arguments) {
         tasks.submitAll(arguments.stream()
-                .map(argument -> tasks.prepare("desk.work", argument))
+                .map(argument -> tasks.prepare("service.work", argument))
                 .toList());
     }
 

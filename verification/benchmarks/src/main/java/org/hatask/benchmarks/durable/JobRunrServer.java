@@ -14,7 +14,7 @@ import org.jobrunr.storage.sql.postgres.PostgresStorageProvider;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Runs JobRunr, which polls for jobs every five seconds and whenever a third of its threads are idle. */
-final class JobRunrServer implements Contender {
+final class JobRunrServer implements DurableContender {
 
     private final JdbcTemplate jdbc;
     private final JobScheduler jobs;

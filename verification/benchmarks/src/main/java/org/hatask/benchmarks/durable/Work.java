@@ -28,7 +28,7 @@ public final class Work {
         }
     }
 
-    static void takes(long newMillis) {
+    static void setDurationMillis(long newMillis) {
         millis = newMillis;
     }
 

@@ -19,8 +19,8 @@ import org.apache.zookeeper.server.Request;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ServerMetrics;
 import org.apache.zookeeper.server.ZooKeeperServer;
-import org.hatask.benchmarks.calls.Child;
-import org.hatask.benchmarks.calls.Member;
+import org.hatask.benchmarks.calls.ChildProcess;
+import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.support.TestZooKeeper;
 
 /** A ZooKeeper server in a separate process that counts the requests it handles. */
@@ -28,17 +28,17 @@ public final class CountingZooKeeper implements AutoCloseable {
 
     private static final int TICK_MILLIS = 2000;
 
-    private final Child child;
+    private final ChildProcess child;
     private final int port;
 
-    private CountingZooKeeper(Child child, int port) {
+    private CountingZooKeeper(ChildProcess child, int port) {
         this.child = child;
         this.port = port;
     }
 
     public static CountingZooKeeper start() throws IOException {
-        Child child = Child.start(List.of("-Xmx512m"), "zookeeper");
-        return new CountingZooKeeper(child, Integer.parseInt(child.answer()));
+        ChildProcess child = ChildProcess.start(List.of("-Xmx512m"), "zookeeper");
+        return new CountingZooKeeper(child, Integer.parseInt(child.readResponse()));
     }
 
     public int port() {
@@ -46,7 +46,7 @@ public final class CountingZooKeeper implements AutoCloseable {
     }
 
     Counters counters() throws IOException {
-        return Counters.parse(child.ask("counters"));
+        return Counters.parse(child.request("counters"));
     }
 
     @Override
@@ -100,10 +100,10 @@ public final class CountingZooKeeper implements AutoCloseable {
         File data = Files.createTempDirectory("ha-benchmark-zookeeper-").toFile();
         CountingServer server = new CountingServer(data);
         ServerCnxnFactory connections = TestZooKeeper.start(server, false);
-        Member.say("" + connections.getLocalPort());
+        ContenderProcess.respond("" + connections.getLocalPort());
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         while (in.readLine() != null) {
-            Member.say(server.counters(metrics).toString());
+            ContenderProcess.respond(server.counters(metrics).toString());
         }
         connections.shutdown();
     }
@@ -149,7 +149,7 @@ public final class CountingZooKeeper implements AutoCloseable {
                 }
             });
             long fired = Stream.of("created", "deleted", "changed", "children")
-                    .mapToLong(what -> sum(own, "sum_node_" + what + "_watch_count"))
+                    .mapToLong(change -> sum(own, "sum_node_" + change + "_watch_count"))
                     .sum();
             long bytes = sum(own, "response_bytes") + sum(own, "watch_bytes");
             return new Counters(

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
 import org.hatask.benchmarks.growth.CountingZooKeeper.Counters;
-import org.hatask.benchmarks.growth.Nodes.Size;
+import org.hatask.benchmarks.growth.NodeHostProcess.ProcessUsage;
 
 /**
  * Measures clusters of several sizes, each with its own ZooKeeper server. Most nodes share one process. A few nodes run in
@@ -71,7 +71,7 @@ public final class GrowthBenchmark {
                         arguments.text("nodes", "3,10,30,60").split(","))
                 .map(Integer::valueOf)
                 .toList();
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         for (int size : sizes) {
             if (size < 3) {
                 throw new IllegalArgumentException("--nodes: each cluster must have at least three nodes.");
@@ -90,7 +90,7 @@ public final class GrowthBenchmark {
         long start = System.nanoTime();
         cluster.start();
         System.out.printf(Locale.ROOT, "%s after %d ms%n", subject, millisSince(start));
-        Idle idle = cluster.idle();
+        IdleCost idle = cluster.measureIdle();
         nodesCost.add(subject, NODES.get(0), idle.links());
         add(nodesCost, subject, NODES.subList(1, 4), idle.threadsPerNode(), idle.heapPerNode(), idle.cpuPerNode());
         add(
@@ -106,8 +106,8 @@ public final class GrowthBenchmark {
         System.out.println("  idle: " + idle);
         for (int round = 1; round <= number; round++) {
             String id = "joins-" + round;
-            Change join = cluster.join(id, idle);
-            Change leave = cluster.leave(id, idle);
+            ChangeCost join = cluster.join(id, idle);
+            ChangeCost leave = cluster.leave(id, idle);
             System.out.println("  join: " + join + "; leave: " + leave);
             add(zooKeeperCost, subject, ZOOKEEPER.subList(6, 9), join.requests(), join.notifications(), join.kib());
             add(zooKeeperCost, subject, ZOOKEEPER.subList(9, 12), leave.requests(), leave.notifications(), leave.kib());
@@ -115,16 +115,16 @@ public final class GrowthBenchmark {
         int stops = 0;
         int kills = 0;
         while (stops < number || kills < number) {
-            boolean kill = cluster.masterIsAlone();
-            Change change = cluster.changeMaster(kill, idle);
+            boolean kill = cluster.masterHasOwnProcess();
+            ChangeCost change = cluster.changeMaster(kill, idle);
             System.out.println("  " + (kill ? "kill -9: " : "stop: ") + change);
             List<String> columns = kill ? MASTERS.subList(4, 8) : MASTERS.subList(0, 4);
             add(masters, subject, columns, change.millis(), change.requests(), change.notifications(), change.kib());
             kills += kill ? 1 : 0;
             stops += kill ? 0 : 1;
         }
-        cluster.callEverybody();
-        Idle meshed = cluster.idle();
+        cluster.callAllMembers();
+        IdleCost meshed = cluster.measureIdle();
         System.out.println("  fully linked: " + meshed);
         nodesCost.add(subject, NODES.get(4), meshed.links());
         add(
@@ -160,7 +160,7 @@ public final class GrowthBenchmark {
      * @param cpuPerNode CPU milliseconds per second
      * @param heapPerNode in KiB, excluding memory that the nodes share
      */
-    private record Idle(
+    private record IdleCost(
             double seconds,
             Counters counters,
             double cpuPerNode,
@@ -193,7 +193,7 @@ public final class GrowthBenchmark {
      *
      * @param millis the time until all nodes had observed the change
      */
-    private record Change(long millis, double requests, double notifications, double kib) {
+    private record ChangeCost(long millis, double requests, double notifications, double kib) {
 
         @Override
         public String toString() {
@@ -211,20 +211,20 @@ public final class GrowthBenchmark {
 
         private final int size;
         private final CountingZooKeeper zooKeeper;
-        private final Nodes together;
+        private final NodeHostProcess sharedProcess;
 
         /** The nodes that run in separate processes, by id. */
-        private final Map<String, Nodes> alone = new LinkedHashMap<>();
+        private final Map<String, NodeHostProcess> separateProcesses = new LinkedHashMap<>();
 
         /** The resource usage of the shared process with a single node. */
-        private Size withOne = new Size(0, 0, 0);
+        private ProcessUsage usageWithOneNode = new ProcessUsage(0, 0, 0);
 
-        private int made;
+        private int nodesCreated;
 
         Cluster(int size, String maxHeap) throws IOException {
             this.size = size;
             this.zooKeeper = CountingZooKeeper.start();
-            this.together = Nodes.start(zooKeeper.port(), maxHeap);
+            this.sharedProcess = NodeHostProcess.start(zooKeeper.port(), maxHeap);
         }
 
         int size() {
@@ -233,43 +233,43 @@ public final class GrowthBenchmark {
 
         /** Starts the first nodes alternately in the shared process and in separate processes. Nodes become master in start order. */
         void start() throws IOException {
-            addTogether(1);
-            withOne = together.size();
+            addToSharedProcess(1);
+            usageWithOneNode = sharedProcess.usage();
             int pairs = Math.min(3, size / 2);
             for (int i = 0; i < pairs; i++) {
-                addAlone();
-                if (made < size) {
-                    addTogether(1);
+                addSeparateProcess();
+                if (nodesCreated < size) {
+                    addToSharedProcess(1);
                 }
             }
-            if (made < size) {
-                addTogether(size - made);
+            if (nodesCreated < size) {
+                addToSharedProcess(size - nodesCreated);
             }
             awaitMembers(size);
         }
 
-        private void addTogether(int more) throws IOException {
-            together.add(IntStream.range(made, made + more)
+        private void addToSharedProcess(int more) throws IOException {
+            sharedProcess.add(IntStream.range(nodesCreated, nodesCreated + more)
                     .mapToObj(index -> "node-" + index)
                     .toList());
-            made += more;
+            nodesCreated += more;
         }
 
-        private void addAlone() throws IOException {
-            String id = "alone-" + made++;
-            Nodes nodes = Nodes.start(zooKeeper.port(), "256m");
-            alone.put(id, nodes);
+        private void addSeparateProcess() throws IOException {
+            String id = "alone-" + nodesCreated++;
+            NodeHostProcess nodes = NodeHostProcess.start(zooKeeper.port(), "256m");
+            separateProcesses.put(id, nodes);
             nodes.add(List.of(id));
         }
 
-        private List<Nodes> processes() {
-            List<Nodes> all = new ArrayList<>(alone.values());
-            all.add(together);
+        private List<NodeHostProcess> processes() {
+            List<NodeHostProcess> all = new ArrayList<>(separateProcesses.values());
+            all.add(sharedProcess);
             return all;
         }
 
         private void awaitMembers(int number) throws IOException {
-            for (Nodes nodes : processes()) {
+            for (NodeHostProcess nodes : processes()) {
                 nodes.awaitMembers(number);
             }
         }
@@ -290,92 +290,92 @@ public final class GrowthBenchmark {
             System.out.println("  The load on ZooKeeper did not settle; measuring anyway.");
         }
 
-        Idle idle() throws Exception {
+        IdleCost measureIdle() throws Exception {
             settle();
-            int inOne = size - alone.size();
-            long cpu = together.cpuMillis();
+            int inOne = size - separateProcesses.size();
+            long cpu = sharedProcess.cpuMillis();
             long start = System.nanoTime();
             Counters before = zooKeeper.counters();
             Thread.sleep(IDLE_MILLIS);
             Counters counted = zooKeeper.counters().since(before);
             double seconds = (System.nanoTime() - start) / 1e9;
-            double used = together.cpuMillis() - cpu;
-            Size now = together.size();
+            double used = sharedProcess.cpuMillis() - cpu;
+            ProcessUsage now = sharedProcess.usage();
             long links = 0;
-            for (Nodes nodes : processes()) {
-                links += nodes.size().links();
+            for (NodeHostProcess nodes : processes()) {
+                links += nodes.usage().links();
             }
-            return new Idle(
+            return new IdleCost(
                     seconds,
                     counted,
                     used / seconds / inOne,
-                    (now.threads() - withOne.threads()) / (inOne - 1.0),
-                    (now.heap() - withOne.heap()) / 1024.0 / (inOne - 1),
+                    (now.threads() - usageWithOneNode.threads()) / (inOne - 1.0),
+                    (now.heap() - usageWithOneNode.heap()) / 1024.0 / (inOne - 1),
                     links);
         }
 
         /** Performs an action, waits for its effects to finish, and returns the cost above the idle load. */
-        private Change change(Idle usual, Doing doing) throws Exception {
+        private ChangeCost measureChange(IdleCost baseline, TimedAction action) throws Exception {
             Thread.sleep(SETTLE_MILLIS);
             long start = System.nanoTime();
             Counters before = zooKeeper.counters();
-            long nanos = doing.something();
+            long nanos = action.run();
             Thread.sleep(SETTLE_MILLIS);
             Counters counted = zooKeeper.counters().since(before);
-            double share = (System.nanoTime() - start) / 1e9 / usual.seconds();
+            double share = (System.nanoTime() - start) / 1e9 / baseline.seconds();
             double requests = counted.reads() + counted.writes();
-            double always = usual.counters().reads() + usual.counters().writes();
-            return new Change(
+            double always = baseline.counters().reads() + baseline.counters().writes();
+            return new ChangeCost(
                     TimeUnit.NANOSECONDS.toMillis(nanos),
                     requests - share * always,
-                    counted.notifications() - share * usual.counters().notifications(),
-                    (counted.bytesSent() - share * usual.counters().bytesSent()) / 1024);
+                    counted.notifications() - share * baseline.counters().notifications(),
+                    (counted.bytesSent() - share * baseline.counters().bytesSent()) / 1024);
         }
 
         /** An action that returns its measured duration in nanoseconds. */
-        private interface Doing {
-            long something() throws Exception;
+        private interface TimedAction {
+            long run() throws Exception;
         }
 
-        Change join(String id, Idle usual) throws Exception {
-            return change(usual, () -> {
-                together.add(List.of(id));
+        ChangeCost join(String id, IdleCost baseline) throws Exception {
+            return measureChange(baseline, () -> {
+                sharedProcess.add(List.of(id));
                 long joined = System.nanoTime();
                 awaitMembers(size + 1);
                 return System.nanoTime() - joined;
             });
         }
 
-        Change leave(String id, Idle usual) throws Exception {
-            return change(usual, () -> {
+        ChangeCost leave(String id, IdleCost baseline) throws Exception {
+            return measureChange(baseline, () -> {
                 long start = System.nanoTime();
-                together.stop(id);
+                sharedProcess.stop(id);
                 awaitMembers(size);
                 return System.nanoTime() - start;
             });
         }
 
-        boolean masterIsAlone() throws IOException {
-            return alone.containsKey(together.master()[0]);
+        boolean masterHasOwnProcess() throws IOException {
+            return separateProcesses.containsKey(sharedProcess.master()[0]);
         }
 
         /** Kills or stops the master, measures the takeover, and then starts a replacement node. */
-        Change changeMaster(boolean kill, Idle usual) throws Exception {
-            String[] master = together.master();
-            Change change = change(usual, () -> {
-                Nodes killed = kill ? alone.remove(master[0]) : null;
+        ChangeCost changeMaster(boolean kill, IdleCost baseline) throws Exception {
+            String[] master = sharedProcess.master();
+            ChangeCost change = measureChange(baseline, () -> {
+                NodeHostProcess killed = kill ? separateProcesses.remove(master[0]) : null;
                 long start = System.nanoTime();
                 if (killed == null) {
-                    together.stop(master[0]);
+                    sharedProcess.stop(master[0]);
                 } else {
                     killed.kill();
                 }
-                for (Nodes nodes : processes()) {
-                    nodes.agree(master[1]);
+                for (NodeHostProcess nodes : processes()) {
+                    nodes.startAwaitingMaster(master[1]);
                 }
                 long last = start;
-                for (Nodes nodes : processes()) {
-                    last = Math.max(last, nodes.agreed());
+                for (NodeHostProcess nodes : processes()) {
+                    last = Math.max(last, nodes.awaitAgreementNanos());
                 }
                 if (killed != null) {
                     killed.close();
@@ -384,24 +384,24 @@ public final class GrowthBenchmark {
                 return last - start;
             });
             if (kill) {
-                addAlone();
+                addSeparateProcess();
             } else {
-                addTogether(1);
+                addToSharedProcess(1);
             }
             awaitMembers(size);
             return change;
         }
 
-        void callEverybody() throws IOException {
-            for (Nodes nodes : processes()) {
-                nodes.callEverybody();
+        void callAllMembers() throws IOException {
+            for (NodeHostProcess nodes : processes()) {
+                nodes.callAllMembers();
             }
         }
 
         @Override
         public void close() throws Exception {
             // A graceful stop would take as long as the start, and the nodes are no longer needed.
-            for (Nodes nodes : processes()) {
+            for (NodeHostProcess nodes : processes()) {
                 nodes.kill();
                 nodes.close();
             }

@@ -29,7 +29,7 @@ public final class LocalBenchmark {
                 .measurementTime(TimeValue.seconds(1))
                 .addProfiler(GCProfiler.class)
                 .jvmArgs("-Xms512m", "-Xmx512m", "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         new Runner(options.build()).run();
     }
 }

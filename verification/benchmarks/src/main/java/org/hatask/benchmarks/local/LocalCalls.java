@@ -38,12 +38,12 @@ public class LocalCalls {
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    @Import(Desk.class)
+    @Import(WorkService.class)
     static class Application {}
 
     /** Must be public, because Spring creates a proxy. */
-    @Component("desk")
-    public static class Desk {
+    @Component("service")
+    public static class WorkService {
 
         @HaTask
         public String work(String text, int number) {
@@ -68,16 +68,16 @@ public class LocalCalls {
 
     private Path zooKeeperData = Path.of("");
     private ConfigurableApplicationContext context;
-    private Desk desk;
-    private Desk plain;
+    private WorkService service;
+    private WorkService plain;
 
     @Setup(Level.Trial)
     public void start() throws Exception {
-        ProxyFactory proxies = new ProxyFactory(new Desk());
+        ProxyFactory proxies = new ProxyFactory(new WorkService());
         proxies.setProxyTargetClass(true);
         // The baseline is a proxy with an empty interceptor, so any additional time is the overhead of HA Task.
         proxies.addAdvice((MethodInterceptor) invocation -> invocation.proceed());
-        plain = (Desk) proxies.getProxy();
+        plain = (WorkService) proxies.getProxy();
 
         zooKeeperData = Files.createTempDirectory("ha-benchmark-zookeeper-");
         context = new SpringApplicationBuilder(Application.class)
@@ -95,7 +95,7 @@ public class LocalCalls {
                         "ha.zookeeper.embedded.port=" + FreePorts.one(),
                         "ha.zookeeper.embedded.data-dir=" + zooKeeperData)
                 .run();
-        desk = context.getBean(Desk.class);
+        service = context.getBean(WorkService.class);
         HaCluster cluster = context.getBean(HaCluster.class);
         while (cluster.members().isEmpty()) {
             Thread.onSpinWait();
@@ -115,12 +115,12 @@ public class LocalCalls {
 
     @Benchmark
     public String task() {
-        return desk.work("text", 1);
+        return service.work("text", 1);
     }
 
     @Benchmark
     public Order taskWithCopies() {
-        return desk.price(ORDER);
+        return service.price(ORDER);
     }
 
     @Benchmark
@@ -130,6 +130,6 @@ public class LocalCalls {
 
     @Benchmark
     public String taskLater() {
-        return desk.workLater("text", 1).join();
+        return service.workLater("text", 1).join();
     }
 }

@@ -22,7 +22,7 @@ import org.hatask.HaCluster;
 import org.hatask.PartitionsGainedEvent;
 import org.hatask.PartitionsLostEvent;
 import org.hatask.benchmarks.PostgreSql;
-import org.hatask.benchmarks.calls.Member;
+import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.WebApplication;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -95,32 +95,33 @@ public final class LedgerNode {
                         "ha.groups.accounts.partitions=" + PARTITIONS,
                         "benchmark.database=" + database))) {
             LedgerNode node = new LedgerNode(context);
-            Member.say("ready");
+            ContenderProcess.respond("ready");
             for (String line = in.readLine(); line != null; line = in.readLine()) {
-                Member.say(node.answer(line.split(" ")));
+                ContenderProcess.respond(node.execute(line.split(" ")));
             }
             node.callers.shutdownNow();
         }
     }
 
-    private String answer(String... command) throws Exception {
+    private String execute(String... command) throws Exception {
         return switch (command[0]) {
             case "partitions" -> "" + application.partitions.size();
             case "is-master" -> "" + cluster.isMaster();
             case "leads" -> "" + cluster.isMaster("accounts", Integer.valueOf(command[1]));
-            case "book" -> "" + book(Way.valueOf(command[1]), Integer.parseInt(command[2]), Long.parseLong(command[3]));
+            case "book" ->
+                "" + book(WriteStrategy.valueOf(command[1]), Integer.parseInt(command[2]), Long.parseLong(command[3]));
             case "watch" -> watch(Integer.parseInt(command[1]), Long.parseLong(command[2]));
             default -> throw new IllegalArgumentException("'" + command[0] + "' is not a known command.");
         };
     }
 
     /** Returns how many bookings the given number of callers complete in the given time. Each caller books sequentially. */
-    private long book(Way way, int number, long millis) throws Exception {
+    private long book(WriteStrategy strategy, int number, long millis) throws Exception {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        return together(number, caller -> {
+        return runConcurrently(number, caller -> {
                     long booked = 0;
                     while (true) {
-                        book(way, ThreadLocalRandom.current().nextInt(ACCOUNTS));
+                        book(strategy, ThreadLocalRandom.current().nextInt(ACCOUNTS));
                         if (System.nanoTime() - end >= 0) {
                             return booked;
                         }
@@ -136,13 +137,13 @@ public final class LedgerNode {
      */
     private String watch(int accounts, long millis) throws Exception {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        return together(Way.values().length * accounts, caller -> {
+        return runConcurrently(WriteStrategy.values().length * accounts, caller -> {
                     long longest = 0;
                     long last = System.nanoTime();
                     while (last - end < 0) {
                         pause();
                         try {
-                            book(Way.values()[caller / accounts], caller % accounts);
+                            book(WriteStrategy.values()[caller / accounts], caller % accounts);
                         } catch (RuntimeException e) {
                             continue; // Retry, as an application would.
                         }
@@ -164,15 +165,15 @@ public final class LedgerNode {
         }
     }
 
-    private void book(Way way, int account) {
-        switch (way) {
+    private void book(WriteStrategy strategy, int account) {
+        switch (strategy) {
             case ONE_MASTER -> ledger.bookByTheMaster(account);
             case PARTITIONS -> ledger.bookByItsMaster(account);
             case LOCKS -> ledger.bookLocked(account);
         }
     }
 
-    private LongStream together(int number, IntToLongFunction caller) throws Exception {
+    private LongStream runConcurrently(int number, IntToLongFunction caller) throws Exception {
         List<Future<Long>> all = new ArrayList<>();
         IntStream.range(0, number).forEach(i -> all.add(callers.submit(() -> caller.applyAsLong(i))));
         long[] results = new long[number];

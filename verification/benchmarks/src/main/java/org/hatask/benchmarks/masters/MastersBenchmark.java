@@ -15,7 +15,7 @@ import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Benchmarks;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
-import org.hatask.benchmarks.calls.Child;
+import org.hatask.benchmarks.calls.ChildProcess;
 import org.hatask.support.TestZooKeeper;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
@@ -31,7 +31,7 @@ public final class MastersBenchmark implements AutoCloseable {
     private static final int WATCHED_ACCOUNTS = 12;
     private static final int MILLIS_BEFORE_DEATH = 2000;
     private static final int MILLIS_AFTER_DEATH = 6000;
-    private static final long PATIENCE_SECONDS = 120;
+    private static final long TIMEOUT_SECONDS = 120;
     private static final String MEDIAN = "median account, ms";
     private static final String WORST = "worst account, ms";
 
@@ -48,7 +48,7 @@ public final class MastersBenchmark implements AutoCloseable {
     private final TestingServer zooKeeper = TestZooKeeper.start(Benchmarks.ZOOKEEPER_TICK_MILLIS);
     private final PostgreSql server = PostgreSql.start();
     private final HikariDataSource database = server.newDatabase(1);
-    private final List<Child> nodes = new ArrayList<>();
+    private final List<ChildProcess> nodes = new ArrayList<>();
     private final Rounds writes = new Rounds();
     private final Rounds waits = new Rounds();
 
@@ -67,12 +67,12 @@ public final class MastersBenchmark implements AutoCloseable {
         int callers = arguments.number("callers", 48, NODES);
         int millis = arguments.number("millis", 2000, 100);
         int warmUpSeconds = arguments.number("warm-up-seconds", 5, 1);
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         try (MastersBenchmark benchmark = new MastersBenchmark(callers, millis, warmUpSeconds * 1000)) {
             System.out.printf(
                     Locale.ROOT,
                     "PostgreSQL %s, a commit takes %.2f ms%n",
-                    benchmark.server.tell("version"),
+                    benchmark.server.setting("version"),
                     benchmark.server.commitMillis());
             while (benchmark.nodes.size() < NODES) {
                 benchmark.addNode(benchmark.nodes.size());
@@ -86,27 +86,27 @@ public final class MastersBenchmark implements AutoCloseable {
     }
 
     private void addNode(int index) throws Exception {
-        Child node = Child.start(
+        ChildProcess node = ChildProcess.start(
                 List.of("-Xmx384m"),
                 "ledger-node",
                 "node-" + index,
                 database.getJdbcUrl(),
                 Integer.toString(zooKeeper.getPort()));
         nodes.add(index, node);
-        node.await();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        node.awaitReady();
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!isSpread()) {
             if (System.nanoTime() - end > 0) {
                 throw new IllegalStateException(
-                        "the partitions are not spread over the nodes after " + PATIENCE_SECONDS + " s");
+                        "the partitions are not spread over the nodes after " + TIMEOUT_SECONDS + " s");
             }
             Thread.sleep(100);
         }
     }
 
     private boolean isSpread() throws IOException {
-        for (Child node : nodes) {
-            if (Integer.parseInt(node.ask("partitions")) < LedgerNode.PARTITIONS / nodes.size()) {
+        for (ChildProcess node : nodes) {
+            if (Integer.parseInt(node.request("partitions")) < LedgerNode.PARTITIONS / nodes.size()) {
                 return false;
             }
         }
@@ -114,26 +114,26 @@ public final class MastersBenchmark implements AutoCloseable {
     }
 
     private void measureWrites(int rounds) throws IOException {
-        for (Way way : Way.values()) {
-            writesPerSecond(way, warmUpMillis);
+        for (WriteStrategy strategy : WriteStrategy.values()) {
+            writesPerSecond(strategy, warmUpMillis);
         }
         String column = nodes.size() + (nodes.size() == 1 ? " node" : " nodes");
         for (int round = 0; round < rounds; round++) {
-            for (Way way : Way.values()) {
-                double perSecond = writesPerSecond(way, millis);
-                System.out.printf(Locale.ROOT, "  %s, %s: %.0f/s%n", column, way.title(), perSecond);
-                writes.add(way.title(), column, perSecond);
+            for (WriteStrategy strategy : WriteStrategy.values()) {
+                double perSecond = writesPerSecond(strategy, millis);
+                System.out.printf(Locale.ROOT, "  %s, %s: %.0f/s%n", column, strategy.title(), perSecond);
+                writes.add(strategy.title(), column, perSecond);
             }
         }
     }
 
-    private double writesPerSecond(Way way, int time) throws IOException {
-        for (Child node : nodes) {
-            node.tell("book " + way + " " + callers / nodes.size() + " " + time);
+    private double writesPerSecond(WriteStrategy strategy, int time) throws IOException {
+        for (ChildProcess node : nodes) {
+            node.send("book " + strategy + " " + callers / nodes.size() + " " + time);
         }
         long booked = 0;
-        for (Child node : nodes) {
-            booked += Long.parseLong(node.answer());
+        for (ChildProcess node : nodes) {
+            booked += Long.parseLong(node.readResponse());
         }
         return booked * 1000.0 / time;
     }
@@ -141,44 +141,45 @@ public final class MastersBenchmark implements AutoCloseable {
     /** Kills the master of the cluster, which also owns some partitions, and measures the delay per account. */
     private void measureDeath() throws Exception {
         int victim = 0;
-        while (!Boolean.parseBoolean(nodes.get(victim).ask("is-master"))) {
+        while (!Boolean.parseBoolean(nodes.get(victim).request("is-master"))) {
             victim++;
         }
         boolean[] led = new boolean[WATCHED_ACCOUNTS];
         for (int account = 0; account < WATCHED_ACCOUNTS; account++) {
-            led[account] = Boolean.parseBoolean(nodes.get(victim).ask("leads " + account));
+            led[account] = Boolean.parseBoolean(nodes.get(victim).request("leads " + account));
         }
-        for (Child node : nodes) {
-            node.tell("watch " + WATCHED_ACCOUNTS + " " + (MILLIS_BEFORE_DEATH + MILLIS_AFTER_DEATH));
+        for (ChildProcess node : nodes) {
+            node.send("watch " + WATCHED_ACCOUNTS + " " + (MILLIS_BEFORE_DEATH + MILLIS_AFTER_DEATH));
         }
         Thread.sleep(MILLIS_BEFORE_DEATH);
-        try (Child dead = nodes.remove(victim)) {
+        try (ChildProcess dead = nodes.remove(victim)) {
             dead.kill();
         }
-        long[] longest = new long[Way.values().length * WATCHED_ACCOUNTS];
-        for (Child node : nodes) {
-            long[] seen = Arrays.stream(node.answer().split(" "))
+        long[] longest = new long[WriteStrategy.values().length * WATCHED_ACCOUNTS];
+        for (ChildProcess node : nodes) {
+            long[] seen = Arrays.stream(node.readResponse().split(" "))
                     .mapToLong(Long::parseLong)
                     .toArray();
             Arrays.setAll(longest, i -> Math.max(longest[i], seen[i]));
         }
-        addWaits(Way.ONE_MASTER, "", longest, account -> true);
-        addWaits(Way.PARTITIONS, ", accounts of the killed node", longest, account -> led[account]);
-        addWaits(Way.PARTITIONS, ", all others", longest, account -> !led[account]);
-        addWaits(Way.LOCKS, "", longest, account -> true);
+        addWaits(WriteStrategy.ONE_MASTER, "", longest, account -> true);
+        addWaits(WriteStrategy.PARTITIONS, ", accounts of the killed node", longest, account -> led[account]);
+        addWaits(WriteStrategy.PARTITIONS, ", all others", longest, account -> !led[account]);
+        addWaits(WriteStrategy.LOCKS, "", longest, account -> true);
         addNode(victim);
     }
 
-    private void addWaits(Way way, String which, long[] longest, IntPredicate accounts) {
+    private void addWaits(WriteStrategy strategy, String which, long[] longest, IntPredicate accounts) {
         long[] sorted = IntStream.range(0, WATCHED_ACCOUNTS)
                 .filter(accounts)
-                .mapToLong(account -> longest[way.ordinal() * WATCHED_ACCOUNTS + account])
+                .mapToLong(account -> longest[strategy.ordinal() * WATCHED_ACCOUNTS + account])
                 .sorted()
                 .toArray();
-        System.out.printf(Locale.ROOT, "  node killed, %s%s: %s ms%n", way.title(), which, Arrays.toString(sorted));
+        System.out.printf(
+                Locale.ROOT, "  node killed, %s%s: %s ms%n", strategy.title(), which, Arrays.toString(sorted));
         if (sorted.length > 0) {
-            waits.add(way.title() + which, MEDIAN, sorted[sorted.length / 2]);
-            waits.add(way.title() + which, WORST, sorted[sorted.length - 1]);
+            waits.add(strategy.title() + which, MEDIAN, sorted[sorted.length / 2]);
+            waits.add(strategy.title() + which, WORST, sorted[sorted.length - 1]);
         }
     }
 
@@ -199,7 +200,7 @@ public final class MastersBenchmark implements AutoCloseable {
 
     @Override
     public void close() throws Exception {
-        for (Child node : nodes) {
+        for (ChildProcess node : nodes) {
             node.close();
         }
         database.close();

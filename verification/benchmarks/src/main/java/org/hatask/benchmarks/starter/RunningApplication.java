@@ -22,7 +22,7 @@ final class RunningApplication implements AutoCloseable {
     private static final Pattern METASPACE = Pattern.compile("Metaspace\\s+used (\\d+)K");
     private static final Pattern COUNTER = Pattern.compile("(?m)^([\\w.]+)=(\\d+)$");
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /** The time for deferred initialization to finish and for startup threads to exit. */
     private static final int SETTLE_MILLIS = 13_000;
@@ -45,7 +45,7 @@ final class RunningApplication implements AutoCloseable {
         BufferedReader output = process.process().inputReader(StandardCharsets.UTF_8);
         String port = await(output, PORT);
         double startedSeconds = Double.parseDouble(await(output, STARTED));
-        long answered = firstAnswer(Integer.parseInt(port)) - startNanos;
+        long answered = awaitFirstResponse(Integer.parseInt(port)) - startNanos;
         Duration cpu = process.process().info().totalCpuDuration().orElse(Duration.ZERO);
         Thread.sleep(SETTLE_MILLIS);
         jcmd("GC.run");
@@ -76,8 +76,8 @@ final class RunningApplication implements AutoCloseable {
     }
 
     /** Waits for the first non-empty response and returns its time. With the starter, a node responds only once it is a member. */
-    private static long firstAnswer(int port) throws Exception {
-        long end = System.nanoTime() + PATIENCE_NANOS;
+    private static long awaitFirstResponse(int port) throws Exception {
+        long end = System.nanoTime() + TIMEOUT_NANOS;
         while (System.nanoTime() - end < 0) {
             HttpURLConnection connection = (HttpURLConnection)
                     URI.create("http://127.0.0.1:" + port + "/").toURL().openConnection();
@@ -120,6 +120,6 @@ final class RunningApplication implements AutoCloseable {
 
     @Override
     public void close() {
-        process.stop(Duration.ofNanos(PATIENCE_NANOS));
+        process.stop(Duration.ofNanos(TIMEOUT_NANOS));
     }
 }

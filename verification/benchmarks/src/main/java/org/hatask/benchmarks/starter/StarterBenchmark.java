@@ -37,11 +37,11 @@ public final class StarterBenchmark {
     private static final String STARTER = "with the starter";
 
     /** The name prefixes of the jars that Actuator adds. */
-    private static final Set<String> OF_ACTUATOR =
+    private static final Set<String> ACTUATOR_JARS =
             Set.of("spring-boot-actuator", "micrometer-core", "micrometer-jakarta9", "HdrHistogram", "LatencyUtils");
 
     /** The name prefixes of the jars that the starter adds in addition to Actuator. */
-    private static final Set<String> OF_STARTER = Set.of(
+    private static final Set<String> STARTER_JARS = Set.of(
             "ha-",
             "evictor",
             "spring-context-support",
@@ -67,7 +67,7 @@ public final class StarterBenchmark {
             "jspecify");
 
     /** The name prefixes of the jars that only other benchmarks need. */
-    private static final Set<String> OF_OTHERS = Set.of(
+    private static final Set<String> OTHER_JARS = Set.of(
             "test-support",
             "curator-test",
             "HikariCP",
@@ -103,20 +103,21 @@ public final class StarterBenchmark {
     public static void run(Arguments arguments) throws Exception {
         int number = arguments.number("rounds", 5, 1);
         StarterBenchmark benchmark = new StarterBenchmark(Arguments.words(arguments.text("java-options", "-Xmx256m")));
-        arguments.nothingElse();
+        arguments.rejectUnknownOptions();
         benchmark.run(number);
     }
 
     private void run(int number) throws Exception {
         Path classes = Files.createTempDirectory("ha-benchmark-classes-");
         extract(classes, PlainApplication.class, "PlainApplication$Greeter");
-        extract(classes, TaskApplication.class, "TaskApplication$Greeter", "TaskApplication$Desk");
+        extract(classes, TaskApplication.class, "TaskApplication$Greeter", "TaskApplication$GreetingService");
         try (CountingZooKeeper zooKeeper = CountingZooKeeper.start()) {
             Map<String, JavaProcess.Builder> commands = new LinkedHashMap<>();
             commands.put(
-                    "plain", command(classes, PlainApplication.class, List.of(OF_ACTUATOR, OF_STARTER, OF_OTHERS)));
-            commands.put(ACTUATOR, command(classes, PlainApplication.class, List.of(OF_STARTER, OF_OTHERS)));
-            JavaProcess.Builder withStarter = command(classes, TaskApplication.class, List.of(OF_OTHERS));
+                    "plain",
+                    command(classes, PlainApplication.class, List.of(ACTUATOR_JARS, STARTER_JARS, OTHER_JARS)));
+            commands.put(ACTUATOR, command(classes, PlainApplication.class, List.of(STARTER_JARS, OTHER_JARS)));
+            JavaProcess.Builder withStarter = command(classes, TaskApplication.class, List.of(OTHER_JARS));
             withStarter.arguments("--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeper.port());
             commands.put(STARTER, withStarter);
             for (int round = 0; round <= number; round++) {
@@ -131,10 +132,10 @@ public final class StarterBenchmark {
                 "%.0f",
                 rounds.subjects().stream().filter(name -> !name.equals(STARTER)).toList(),
                 COLUMNS,
-                (name, column) -> beyond(rounds.median(STARTER, column), rounds.median(name, column)));
+                (name, column) -> difference(rounds.median(STARTER, column), rounds.median(name, column)));
     }
 
-    private static OptionalDouble beyond(OptionalDouble more, OptionalDouble less) {
+    private static OptionalDouble difference(OptionalDouble more, OptionalDouble less) {
         return OptionalDouble.of(more.orElseThrow() - less.orElseThrow());
     }
 

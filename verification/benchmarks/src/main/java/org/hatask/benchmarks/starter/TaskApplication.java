@@ -13,7 +13,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Like {@link PlainApplication}, but the controller calls a task. */
 @SpringBootApplication
 @ComponentScan(useDefaultFilters = false)
-@Import({TaskApplication.Greeter.class, TaskApplication.Desk.class})
+@Import({TaskApplication.Greeter.class, TaskApplication.GreetingService.class})
 public class TaskApplication {
 
     public static void main(String[] args) {
@@ -21,7 +21,7 @@ public class TaskApplication {
     }
 
     @Component
-    static class Desk {
+    static class GreetingService {
 
         @HaTask
         public String greet() {
@@ -32,17 +32,17 @@ public class TaskApplication {
     @RestController
     static class Greeter {
 
-        private final Desk desk;
+        private final GreetingService service;
         private final HaCluster cluster;
 
-        Greeter(Desk desk, HaCluster cluster) {
-            this.desk = desk;
+        Greeter(GreetingService service, HaCluster cluster) {
+            this.service = service;
             this.cluster = cluster;
         }
 
         @GetMapping("/")
         String greet() {
-            return cluster.members().isEmpty() ? "" : desk.greet();
+            return cluster.members().isEmpty() ? "" : service.greet();
         }
     }
 }

@@ -21,8 +21,8 @@ class Callers {
     private final EventLog events;
     private final NodeSettings settings;
     private final String node;
-    private final AtomicInteger open = new AtomicInteger();
-    private final CountDownLatch quiet = new CountDownLatch(1);
+    private final AtomicInteger callsInProgress = new AtomicInteger();
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
     /** A call of any task method. */
     private interface Call {
@@ -38,12 +38,12 @@ class Callers {
 
     @EventListener(ApplicationReadyEvent.class)
     void start() {
-        Thread pulse = new Thread(this::pulse, "pulse");
+        Thread pulse = new Thread(this::recordHeartbeats, "heartbeat");
         pulse.setDaemon(true);
         pulse.start();
         for (int i = 0; i < settings.callers(); i++) {
             int caller = i;
-            Thread thread = new Thread(() -> callOn(caller), "caller-" + i);
+            Thread thread = new Thread(() -> callLoop(caller), "caller-" + i);
             thread.setDaemon(true);
             thread.start();
         }
@@ -51,16 +51,16 @@ class Callers {
 
     /** Stops making new calls. */
     @PreDestroy
-    void quiet() {
-        quiet.countDown();
+    void stop() {
+        stopped.countDown();
     }
 
-    int open() {
-        return open.get();
+    int callsInProgress() {
+        return callsInProgress.get();
     }
 
     /** Records an {@code alive} event every 50 ms. Gaps between these events show when the process was paused or had no CPU. */
-    private void pulse() {
+    private void recordHeartbeats() {
         try {
             do {
                 events.record("alive");
@@ -70,23 +70,23 @@ class Callers {
         }
     }
 
-    private void callOn(int caller) {
+    private void callLoop(int caller) {
         Random random = new Random(settings.seed() * 31 + caller);
         String prefix = node + "-" + ProcessHandle.current().pid() + "-" + caller + "-";
         try {
-            for (int number = 0; !quiet.await(random.nextInt(20, 120), TimeUnit.MILLISECONDS); number++) {
+            for (int number = 0; !stopped.await(random.nextInt(20, 120), TimeUnit.MILLISECONDS); number++) {
                 String id = prefix + number;
-                int dice = random.nextInt(100);
-                if (dice < 30) {
+                int roll = random.nextInt(100);
+                if (roll < 30) {
                     call("write", id, tasks::write);
-                } else if (dice < 50) {
+                } else if (roll < 50) {
                     int key = random.nextInt(KEYS);
                     call("write-key", id, write -> tasks.writeKey(key, write));
-                } else if (dice < 60) {
+                } else if (roll < 60) {
                     call("hold", id, tasks::hold);
-                } else if (dice < 75) {
+                } else if (roll < 75) {
                     call("once", id, tasks::once);
-                } else if (dice < 85) {
+                } else if (roll < 85) {
                     call("once-worker", id, tasks::onceWorker);
                 } else {
                     call("again", id, tasks::again);
@@ -98,7 +98,7 @@ class Callers {
     }
 
     private void call(String task, String id, Call call) {
-        open.incrementAndGet();
+        callsInProgress.incrementAndGet();
         events.record("call", id, task);
         String result;
         try {
@@ -113,6 +113,6 @@ class Callers {
             result = "untyped:" + e;
         }
         events.record("return", id, result);
-        open.decrementAndGet();
+        callsInProgress.decrementAndGet();
     }
 }

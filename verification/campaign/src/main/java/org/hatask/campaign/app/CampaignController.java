@@ -19,18 +19,18 @@ class CampaignController {
 
     /** Returns the epoch if this node is master, otherwise 0. */
     @GetMapping("/campaign/held")
-    long held() {
+    long heldEpoch() {
         return cluster.isMaster() ? cluster.epoch().orElse(0) : 0;
     }
 
     /** Returns the number of calls in progress. */
     @GetMapping("/campaign/open")
-    int open() {
-        return callers.open();
+    int callsInProgress() {
+        return callers.callsInProgress();
     }
 
     @PostMapping("/campaign/quiet")
-    void quiet() {
-        callers.quiet();
+    void stopCalling() {
+        callers.stop();
     }
 }

@@ -14,7 +14,7 @@ import org.springframework.stereotype.Component;
 class Schedules {
 
     private static final int[] SECONDS = {1, 2, 5, 10, 10, 30};
-    private static final int OF_EACH = 5;
+    private static final int SCHEDULES_PER_PERIOD = 5;
     private static final long PAUSE_NANOS = 200_000_000;
 
     private final HaSchedules schedules;
@@ -27,8 +27,8 @@ class Schedules {
     void put() {
         Thread thread = new Thread(
                 () -> {
-                    for (int i = 0; i < SECONDS.length * OF_EACH; i++) {
-                        while (!isPut("schedule " + i, SECONDS[i % SECONDS.length])) {
+                    for (int i = 0; i < SECONDS.length * SCHEDULES_PER_PERIOD; i++) {
+                        while (!tryPut("schedule " + i, SECONDS[i % SECONDS.length])) {
                             LockSupport.parkNanos(PAUSE_NANOS);
                         }
                     }
@@ -38,7 +38,7 @@ class Schedules {
         thread.start();
     }
 
-    private boolean isPut(String id, int seconds) {
+    private boolean tryPut(String id, int seconds) {
         try {
             Timing timing = Timing.cron("*/" + seconds + " * * * * *", ZoneOffset.UTC);
             schedules.put(Tasks.SCHEDULED, id, timing, seconds);

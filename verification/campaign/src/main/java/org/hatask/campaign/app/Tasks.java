@@ -53,11 +53,11 @@ class Tasks {
         events.record("begin", id, epoch);
         try {
             for (int step = random(1, 6); step > 0; step--) {
-                checked(task, id, epoch);
+                checkMasterAndRecord(task, id, epoch);
                 Thread.sleep(5);
             }
-            unfenced.append(checked(task, id, epoch), node, PID, id, epoch);
-            workWithoutListening(random(0, 25));
+            unfenced.append(checkMasterAndRecord(task, id, epoch), node, PID, id, epoch);
+            workIgnoringInterrupts(random(0, 25));
             register.write(id, epoch, node);
             events.record("written", id, epoch);
         } finally {
@@ -119,7 +119,7 @@ class Tasks {
     }
 
     /** Checks the mastership and returns the time just before the successful check. */
-    private long checked(TaskContext task, String id, Term epoch) {
+    private long checkMasterAndRecord(TaskContext task, String id, Term epoch) {
         long now = System.nanoTime();
         task.checkMaster();
         events.recordAt(now, "checked", id, epoch);
@@ -127,7 +127,7 @@ class Tasks {
     }
 
     /** Simulates a computation that ignores interrupts. If the process is paused here, the task then writes with a stale epoch. */
-    private static void workWithoutListening(int millis) {
+    private static void workIgnoringInterrupts(int millis) {
         long end = System.nanoTime() + millis * 1_000_000L;
         while (System.nanoTime() - end < 0) {
             LockSupport.parkNanos(1_000_000);
@@ -136,7 +136,7 @@ class Tasks {
         Thread.interrupted();
     }
 
-    private static int random(int least, int most) {
-        return ThreadLocalRandom.current().nextInt(least, most + 1);
+    private static int random(int min, int max) {
+        return ThreadLocalRandom.current().nextInt(min, max + 1);
     }
 }

@@ -17,16 +17,16 @@ import org.hatask.campaign.check.Finding.Rule;
 public final class Checker {
 
     /** After a pause, a watchdog interrupts stale attempts. The watchdog polls every 50 ms and may have to wait for a CPU. */
-    static final Duration TO_STOP_AFTER_WAKING = Duration.ofMillis(500);
+    static final Duration INTERRUPT_DELAY_AFTER_PAUSE = Duration.ofMillis(500);
 
     /** Allows for the last step of a method that ignores interrupts, and for threads that wait for a CPU. */
     static final Duration GRACE = Duration.ofSeconds(3);
 
     /** The tolerated error of a node's estimate of the store's clock. */
-    private static final Duration CLOCKS = Duration.ofSeconds(1);
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
 
     /** At the end of a campaign, the next run of a schedule may be overdue by this much. */
-    private static final Duration TO_CATCH_UP = Duration.ofSeconds(20);
+    private static final Duration SCHEDULE_LAG_TOLERANCE = Duration.ofSeconds(20);
 
     private static final Map<String, Duration> DEADLINES = Map.of(
             "write", Duration.ofSeconds(6),
@@ -46,7 +46,7 @@ public final class Checker {
      * @param findings the violated guarantees
      * @param tolerated the anomalies that stayed within a documented bound
      */
-    public record Verdict(List<Finding> findings, Tolerated tolerated) {}
+    public record CheckResult(List<Finding> findings, Tolerated tolerated) {}
 
     /**
      * Counts the anomalies that stayed within a documented bound.
@@ -60,26 +60,26 @@ public final class Checker {
     public record Tolerated(
             int falseCrashActs, Duration longestFalseCrash, int wokenSteps, Duration longestWoken, int pausedAppends) {}
 
-    public static Verdict check(History history) {
-        Index index = new Index(history);
+    public static CheckResult check(History history) {
+        HistoryIndex index = new HistoryIndex(history);
         List<Finding> findings = new ArrayList<>();
-        Excuses excuses = new Excuses();
+        ToleratedCounter tolerated = new ToleratedCounter();
         for (String partition : history.partitions()) {
-            Index masters = new Index(history.of(partition));
-            findings.addAll(epochsGrow(masters));
-            findings.addAll(fencedOrder(masters));
-            findings.addAll(unfencedOrder(masters, excuses));
-            findings.addAll(noOverlap(masters, excuses));
+            HistoryIndex masters = new HistoryIndex(history.forPartition(partition));
+            findings.addAll(checkEpochsGrow(masters));
+            findings.addAll(checkFencedOrder(masters));
+            findings.addAll(checkUnfencedOrder(masters, tolerated));
+            findings.addAll(checkNoOverlap(masters, tolerated));
         }
-        findings.addAll(acknowledged(index));
-        findings.addAll(atMostOnce(index));
-        findings.addAll(answered(index));
-        findings.addAll(plannedTimes(index));
-        findings.addAll(healthy(history));
-        return new Verdict(List.copyOf(findings), excuses.counted());
+        findings.addAll(checkAcknowledged(index));
+        findings.addAll(checkAtMostOnce(index));
+        findings.addAll(checkCallsReturn(index));
+        findings.addAll(checkPlannedTimes(index));
+        findings.addAll(checkRecovery(history));
+        return new CheckResult(List.copyOf(findings), tolerated.toTolerated());
     }
 
-    private static List<Finding> epochsGrow(Index index) {
+    private static List<Finding> checkEpochsGrow(HistoryIndex index) {
         List<Finding> findings = new ArrayList<>();
         Map<Long, String> masters = new HashMap<>();
         for (ProcessLog process : index.history.processes()) {
@@ -110,7 +110,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> fencedOrder(Index index) {
+    private static List<Finding> checkFencedOrder(HistoryIndex index) {
         List<Finding> findings = new ArrayList<>();
         Map<String, Long> written = new HashMap<>();
         index.events("written").forEach(event -> written.put(event.id(), event.nanos()));
@@ -129,7 +129,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> unfencedOrder(Index index, Excuses excuses) {
+    private static List<Finding> checkUnfencedOrder(HistoryIndex index, ToleratedCounter tolerated) {
         List<Finding> findings = new ArrayList<>();
         long newest = 0;
         for (History.Append line : index.history.unfenced()) {
@@ -138,11 +138,11 @@ public final class Checker {
                 continue;
             }
             long nanos = line.checkedNanos();
-            boolean checkedInTime = nanos < index.newerSince(line.epoch());
+            boolean checkedInTime = nanos < index.firstActionOfNewerEpoch(line.epoch());
             if (checkedInTime && index.frozeAfter(line.process(), nanos)) {
-                excuses.pausedAppend();
+                tolerated.addPausedAppend();
             } else if (!checkedInTime && index.isFalseCrash(line.epoch(), nanos)) {
-                excuses.falseCrash(nanos - index.newerSince(line.epoch()));
+                tolerated.addFalseCrashAction(nanos - index.firstActionOfNewerEpoch(line.epoch()));
             } else {
                 findings.add(new Finding(
                         Rule.UNFENCED_ORDER,
@@ -154,7 +154,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> noOverlap(Index index, Excuses excuses) {
+    private static List<Finding> checkNoOverlap(HistoryIndex index, ToleratedCounter tolerated) {
         List<Finding> findings = new ArrayList<>();
         for (ProcessLog process : index.history.processes()) {
             for (Event event : process.events()) {
@@ -162,15 +162,15 @@ public final class Checker {
                 if (!checked && !event.is("busy")) {
                     continue;
                 }
-                long late = event.nanos() - index.newerSince(event.epoch());
+                long late = event.nanos() - index.firstActionOfNewerEpoch(event.epoch());
                 if (late <= 0) {
                     continue;
                 }
-                long awake = index.awakeFor(process.name(), event.nanos());
+                long awake = index.nanosSinceLastFreeze(process.name(), event.nanos());
                 if (index.isFalseCrash(event.epoch(), event.nanos())) {
-                    excuses.falseCrash(late);
-                } else if (!checked && awake <= TO_STOP_AFTER_WAKING.toNanos()) {
-                    excuses.woken(awake);
+                    tolerated.addFalseCrashAction(late);
+                } else if (!checked && awake <= INTERRUPT_DELAY_AFTER_PAUSE.toNanos()) {
+                    tolerated.addStepAfterPause(awake);
                 } else {
                     findings.add(new Finding(
                             Rule.NO_OVERLAP,
@@ -184,7 +184,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> acknowledged(Index index) {
+    private static List<Finding> checkAcknowledged(HistoryIndex index) {
         List<Finding> findings = new ArrayList<>();
         Set<String> rows = new HashSet<>();
         index.history.fenced().forEach(row -> rows.add(row.id()));
@@ -195,7 +195,7 @@ public final class Checker {
                     if (task.startsWith("write") && !rows.contains(event.id())) {
                         findings.add(new Finding(
                                 Rule.ACKNOWLEDGED, event.nanos(), "write " + event.id() + " is not in the database"));
-                    } else if (!index.startsOf.containsKey(event.id())) {
+                    } else if (!index.startsByCall.containsKey(event.id())) {
                         findings.add(new Finding(
                                 Rule.ACKNOWLEDGED,
                                 event.nanos(),
@@ -205,7 +205,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> atMostOnce(Index index) {
+    private static List<Finding> checkAtMostOnce(HistoryIndex index) {
         List<Finding> findings = new ArrayList<>();
         Map<String, Integer> seen = new HashMap<>();
         BiConsumer<String, Long> count = (id, nanos) -> {
@@ -220,7 +220,7 @@ public final class Checker {
         return findings;
     }
 
-    private static List<Finding> answered(Index index) {
+    private static List<Finding> checkCallsReturn(HistoryIndex index) {
         List<Finding> findings = new ArrayList<>();
         for (ProcessLog process : index.history.processes()) {
             Map<String, Event> open = new HashMap<>();
@@ -237,19 +237,19 @@ public final class Checker {
                                 index.task(event.id()) + " " + event.id() + " ended in " + result));
                     }
                     if (call != null) {
-                        inTime(index, process, call, event.nanos(), "returned", findings);
+                        checkDeadline(index, process, call, event.nanos(), "returned", findings);
                     }
                 }
             }
             open.values()
-                    .forEach(call ->
-                            inTime(index, process, call, process.lastNanos(), "was still in progress", findings));
+                    .forEach(call -> checkDeadline(
+                            index, process, call, process.lastNanos(), "was still in progress", findings));
         }
         return findings;
     }
 
-    private static void inTime(
-            Index index, ProcessLog process, Event call, long until, String how, List<Finding> findings) {
+    private static void checkDeadline(
+            HistoryIndex index, ProcessLog process, Event call, long until, String how, List<Finding> findings) {
         Duration deadline = DEADLINES.getOrDefault(index.task(call.id()), Duration.ZERO);
         long took = until - call.nanos();
         long frozen = index.frozenBetween(process.name(), call.nanos(), until);
@@ -262,7 +262,7 @@ public final class Checker {
         }
     }
 
-    private static List<Finding> plannedTimes(Index index) {
+    private static List<Finding> checkPlannedTimes(HistoryIndex index) {
         Map<String, TreeMap<Long, Event>> runs = new HashMap<>();
         index.events("planned").forEach(event -> runs.computeIfAbsent(event.id(), schedule -> new TreeMap<>())
                 .merge(event.epoch(), event, (a, b) -> a.nanos() < b.nanos() ? a : b));
@@ -284,28 +284,28 @@ public final class Checker {
                 Event first = run.getValue();
                 long period = Long.parseLong(first.fields().get(2));
                 if (run.getKey() > expected) {
-                    findings.add(unplanned(schedule, period, expected, first.nanos()));
+                    findings.add(missedRun(schedule, period, expected, first.nanos()));
                 }
-                long began = first.nanos() - index.history.epochNanos() + CLOCKS.toNanos();
+                long began = first.nanos() - index.history.unixEpochNanos() + CLOCK_TOLERANCE.toNanos();
                 long seenTo = Math.max(run.getKey(), TimeUnit.NANOSECONDS.toSeconds(began));
                 expected = (seenTo / period + 1) * period;
             }
-            if (expected + TO_CATCH_UP.toSeconds() < end) {
-                findings.add(unplanned(schedule, expected - times.lastKey(), expected, Long.MAX_VALUE));
+            if (expected + SCHEDULE_LAG_TOLERANCE.toSeconds() < end) {
+                findings.add(missedRun(schedule, expected - times.lastKey(), expected, Long.MAX_VALUE));
             }
         });
         return findings;
     }
 
-    private static Finding unplanned(String schedule, long period, long expected, long nanos) {
+    private static Finding missedRun(String schedule, long period, long expected, long nanos) {
         return new Finding(
                 Rule.PLANNED,
                 nanos,
                 "schedule " + schedule + ", every " + period + " s, had no run for " + Instant.ofEpochSecond(expected));
     }
 
-    private static List<Finding> healthy(History history) {
-        Duration health = history.health();
+    private static List<Finding> checkRecovery(History history) {
+        Duration health = history.recoveryTime();
         Duration bound = history.sessionTimeout().multipliedBy(2);
         return health != null && health.compareTo(bound) <= 0
                 ? List.of()
@@ -319,7 +319,7 @@ public final class Checker {
     }
 
     /** Counts the tolerated anomalies during a check. */
-    private static final class Excuses {
+    private static final class ToleratedCounter {
 
         private int falseCrashActs;
         private long longestFalseCrash;
@@ -327,21 +327,21 @@ public final class Checker {
         private long longestWoken;
         private int pausedAppends;
 
-        void falseCrash(long late) {
+        void addFalseCrashAction(long late) {
             falseCrashActs++;
             longestFalseCrash = Math.max(longestFalseCrash, late);
         }
 
-        void woken(long awake) {
+        void addStepAfterPause(long awake) {
             wokenSteps++;
             longestWoken = Math.max(longestWoken, awake);
         }
 
-        void pausedAppend() {
+        void addPausedAppend() {
             pausedAppends++;
         }
 
-        Tolerated counted() {
+        Tolerated toTolerated() {
             return new Tolerated(
                     falseCrashActs,
                     Duration.ofNanos(longestFalseCrash),

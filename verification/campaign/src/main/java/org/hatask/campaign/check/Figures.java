@@ -18,16 +18,16 @@ public final class Figures {
     public record Figure(String name, String value) {}
 
     public static List<Figure> of(History history, Tolerated tolerated) {
-        Index index = new Index(history);
-        Index cluster = new Index(history.of(""));
+        HistoryIndex index = new HistoryIndex(history);
+        HistoryIndex cluster = new HistoryIndex(history.forPartition(""));
         long ofKeys = history.partitions().stream()
                 .filter(partition -> !partition.isEmpty())
-                .mapToLong(partition -> new Index(history.of(partition)).firstAct.size())
+                .mapToLong(partition -> new HistoryIndex(history.forPartition(partition)).firstActionByEpoch.size())
                 .sum();
         List<Figure> figures = new ArrayList<>();
         figures.add(new Figure(
                 "processes started", Integer.toString(history.processes().size())));
-        figures.add(new Figure("epochs in which a master acted", Integer.toString(cluster.firstAct.size())));
+        figures.add(new Figure("epochs in which a master acted", Integer.toString(cluster.firstActionByEpoch.size())));
         figures.add(new Figure("epochs in which the master of a partition acted", Long.toString(ofKeys)));
         figures.add(new Figure("epochs after a crash takeover", Integer.toString(cluster.crashTakeovers.size())));
         for (String task : List.of("write", "write-key", "hold", "once", "once-worker", "again")) {
@@ -49,16 +49,16 @@ public final class Figures {
                 tolerated.wokenSteps() + ", latest after " + millis(tolerated.longestWoken())));
         figures.add(new Figure(
                 "unfenced lines paused between check and write", Integer.toString(tolerated.pausedAppends())));
-        Duration health = history.health();
+        Duration health = history.recoveryTime();
         figures.add(new Figure("full health after the last fault", health == null ? "never" : millis(health)));
         return figures;
     }
 
-    private static String results(Index index, String task) {
-        Map<String, Long> counts = index.taskOf.entrySet().stream()
+    private static String results(HistoryIndex index, String task) {
+        Map<String, Long> counts = index.taskByCall.entrySet().stream()
                 .filter(call -> call.getValue().equals(task))
                 .collect(Collectors.groupingBy(
-                        call -> index.resultOf.getOrDefault(call.getKey(), "caller exited first"),
+                        call -> index.resultByCall.getOrDefault(call.getKey(), "caller exited first"),
                         TreeMap::new,
                         Collectors.counting()));
         long all = counts.values().stream().mapToLong(Long::longValue).sum();
@@ -69,7 +69,7 @@ public final class Figures {
                         .collect(Collectors.joining(", "));
     }
 
-    private static String longestGap(Index index) {
+    private static String longestGap(HistoryIndex index) {
         List<Event> written = index.events("written")
                 .sorted(Comparator.comparingLong(Event::nanos))
                 .toList();
@@ -85,9 +85,9 @@ public final class Figures {
         return millis(Duration.ofNanos(longest)) + where;
     }
 
-    private static String freezes(Index index) {
+    private static String freezes(HistoryIndex index) {
         List<Freeze> all =
-                index.freezesOf.values().stream().flatMap(List::stream).toList();
+                index.freezesByProcess.values().stream().flatMap(List::stream).toList();
         long longest = all.stream().mapToLong(Freeze::nanos).max().orElse(0);
         return all.size() + ", longest " + millis(Duration.ofNanos(longest));
     }

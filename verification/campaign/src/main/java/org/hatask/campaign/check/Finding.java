@@ -5,9 +5,9 @@ package org.hatask.campaign.check;
  *
  * @param rule the violated rule
  * @param nanos the time of the violation; 0 if unknown
- * @param what describes the evidence
+ * @param description describes the evidence
  */
-public record Finding(Rule rule, long nanos, String what) {
+public record Finding(Rule rule, long nanos, String description) {
 
     /** The guarantees that a campaign checks. */
     public enum Rule {
@@ -21,14 +21,14 @@ public record Finding(Rule rule, long nanos, String what) {
         PLANNED("each planned time of a schedule has a run, or a later run covers that time"),
         HEALTHY("full health within two session timeouts after the faults end");
 
-        private final String promise;
+        private final String guarantee;
 
         Rule(String promise) {
-            this.promise = promise;
+            this.guarantee = promise;
         }
 
-        public String promise() {
-            return promise;
+        public String guarantee() {
+            return guarantee;
         }
     }
 }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param fenced the rows of the register, in commit order
  * @param refusals the periods in which live nodes refused all connections
  * @param sessionTimeout the session timeout of the nodes
- * @param epochNanos the monotonic time that corresponds to 1970 on the stores' wall clock, which no fault shifts
- * @param health the time from the end of the faults to full health, or null if the cluster did not recover
+ * @param unixEpochNanos the monotonic time that corresponds to 1970 on the stores' wall clock, which no fault shifts
+ * @param recoveryTime the time from the end of the faults to full health, or null if the cluster did not recover
  */
 public record History(
         List<ProcessLog> processes,
@@ -23,8 +23,8 @@ public record History(
         List<Row> fenced,
         List<Refusal> refusals,
         Duration sessionTimeout,
-        long epochNanos,
-        @Nullable Duration health) {
+        long unixEpochNanos,
+        @Nullable Duration recoveryTime) {
 
     /**
      * A line of the unfenced log.
@@ -56,7 +56,7 @@ public record History(
     }
 
     /** Returns this history without the actions of the masters of other partitions. */
-    History of(String partition) {
+    History forPartition(String partition) {
         return new History(
                 processes.stream()
                         .map(process -> new ProcessLog(
@@ -72,7 +72,7 @@ public record History(
                 // The cluster needs no refusals, because the events record why each of its masters was elected.
                 partition.isEmpty() ? List.of() : refusals,
                 sessionTimeout,
-                epochNanos,
-                health);
+                unixEpochNanos,
+                recoveryTime);
     }
 }

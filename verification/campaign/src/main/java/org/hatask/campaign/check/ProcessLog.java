@@ -13,7 +13,7 @@ import java.util.List;
 public record ProcessLog(String name, List<Event> events) {
 
     /** A longer gap between events counts as a freeze. A running process records an {@code alive} event every 50 ms. */
-    private static final long FROZEN = Duration.ofMillis(300).toNanos();
+    private static final long FREEZE_THRESHOLD_NANOS = Duration.ofMillis(300).toNanos();
 
     public ProcessLog {
         events = events.stream().sorted(Comparator.comparingLong(Event::nanos)).toList();
@@ -35,7 +35,7 @@ public record ProcessLog(String name, List<Event> events) {
             if (before == null && !event.is("alive")) {
                 continue;
             }
-            if (before != null && event.nanos() - before.nanos() > FROZEN) {
+            if (before != null && event.nanos() - before.nanos() > FREEZE_THRESHOLD_NANOS) {
                 freezes.add(new Freeze(before.nanos(), event.nanos()));
             }
             before = event;

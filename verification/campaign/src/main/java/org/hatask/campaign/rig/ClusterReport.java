@@ -18,20 +18,20 @@ final class ClusterReport {
      * @param node the node that produced the report
      * @param masters receives the master and epoch named in the report
      */
-    static List<String> complaints(String node, String report, List<String> expected, Set<String> masters) {
+    static List<String> healthProblems(String node, String report, List<String> expected, Set<String> masters) {
         JsonNode root;
         try {
             root = JSON.readTree(report);
         } catch (JsonProcessingException e) {
             return List.of(node + " returned a report that is not valid JSON");
         }
-        List<String> complaints = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         JsonNode master = root.path("master");
         if (master.path("id").isTextual()) {
             masters.add(master.path("id").asText() + " of epoch "
                     + master.path("epoch").asLong());
         } else {
-            complaints.add(node + " reports no master");
+            problems.add(node + " reports no master");
         }
         List<String> up = new ArrayList<>();
         root.path("members").forEach(member -> {
@@ -41,13 +41,13 @@ final class ClusterReport {
             }
             String health = member.path("health").path("status").asText();
             if (!health.equals("UP")) {
-                complaints.add(node + " reports " + id + " as " + health + ": "
+                problems.add(node + " reports " + id + " as " + health + ": "
                         + member.path("health").path("reason").asText());
             }
         });
         if (!up.containsAll(expected)) {
-            complaints.add(node + " reports only these members as UP: " + up);
+            problems.add(node + " reports only these members as UP: " + up);
         }
-        return complaints;
+        return problems;
     }
 }

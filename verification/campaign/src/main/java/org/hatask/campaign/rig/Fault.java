@@ -5,7 +5,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * One entry of a {@link Schedule}.
+ * One entry of a {@link FaultSchedule}.
  *
  * @param at the start of the fault, relative to the start of the campaign
  * @param length the duration of the fault; for a kill or stop, the time until the restart
@@ -51,16 +51,17 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         /** An operator promotes a node that is not the master. */
         PROMOTE(10, 0, 1);
 
-        private static final Set<Kind> OF_SERVERS = EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);
+        private static final Set<Kind> SERVER_FAULTS =
+                EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);
 
         final int weight;
-        final int leastSeconds;
-        final int mostSeconds;
+        final int minSeconds;
+        final int maxSeconds;
 
         Kind(int weight, int leastSeconds, int mostSeconds) {
             this.weight = weight;
-            this.leastSeconds = leastSeconds;
-            this.mostSeconds = mostSeconds;
+            this.minSeconds = leastSeconds;
+            this.maxSeconds = mostSeconds;
         }
 
         /** Returns the kinds that apply to the given setup. */
@@ -70,7 +71,7 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
                 kinds.remove(PROMOTE);
             }
             if (ensemble == Ensemble.EMBEDDED) {
-                kinds.removeAll(OF_SERVERS);
+                kinds.removeAll(SERVER_FAULTS);
             } else if (ensemble == Ensemble.DATABASE) {
                 kinds.remove(ZOOKEEPER_MINORITY);
             }

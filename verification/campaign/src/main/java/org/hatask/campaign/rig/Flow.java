@@ -48,7 +48,7 @@ final class Flow {
     }
 
     /** Adds a delay and packet loss to all traffic. */
-    void slow(Duration by, double lost) {
+    void slowDown(Duration by, double lost) {
         lock.lock();
         try {
             slowed++;
@@ -60,7 +60,7 @@ final class Flow {
     }
 
     /** Ends one slowdown. The delay and packet loss stop when the last slowdown has ended. */
-    void fast() {
+    void endSlowdown() {
         lock.lock();
         try {
             slowed--;
@@ -74,7 +74,7 @@ final class Flow {
     }
 
     /** Blocks until data that is sent now would have arrived. */
-    void pass() throws InterruptedException {
+    void awaitDelivery() throws InterruptedException {
         lock.lock();
         try {
             long late = delay.toNanos();

@@ -18,36 +18,36 @@ final class Network implements AutoCloseable {
 
     private final long seed;
     private final Map<String, Flow> flows = new ConcurrentHashMap<>();
-    private final List<Line> lines = new ArrayList<>();
+    private final List<Route> routes = new ArrayList<>();
     private volatile boolean closed;
 
-    /** @param lives returns whether the target process is alive */
-    private record Line(String from, String to, ProxiedRoute proxy, BooleanSupplier lives) {}
+    /** @param targetAlive returns whether the target process is alive */
+    private record Route(String from, String to, ProxiedRoute proxy, BooleanSupplier targetAlive) {}
 
     Network(long seed) {
         this.seed = seed;
     }
 
-    ProxiedRoute line(
-            String from, String to, InetSocketAddress address, InetSocketAddress target, BooleanSupplier lives) {
+    ProxiedRoute addRoute(
+            String from, String to, InetSocketAddress address, InetSocketAddress target, BooleanSupplier targetAlive) {
         ProxiedRoute proxy = new ProxiedRoute(address, target, flow(from, to), flow(to, from));
-        lines.add(new Line(from, to, proxy, lives));
+        routes.add(new Route(from, to, proxy, targetAlive));
         return proxy;
     }
 
     /** Starts a thread that makes each proxy listen only while the proxy's target listens. */
-    void watchDoors() {
-        Thread thread = new Thread(this::keepDoors, "doors");
+    void startMonitoringTargets() {
+        Thread thread = new Thread(this::monitorTargets, "target-monitor");
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void keepDoors() {
+    private void monitorTargets() {
         while (!closed) {
             Map<InetSocketAddress, Boolean> known = new HashMap<>();
-            for (Line line : lines) {
-                ProxiedRoute proxy = line.proxy();
-                if (!line.lives().getAsBoolean()) {
+            for (Route route : routes) {
+                ProxiedRoute proxy = route.proxy();
+                if (!route.targetAlive().getAsBoolean()) {
                     proxy.targetListens(false);
                 } else if (!proxy.targetListens()) {
                     // Probe only while the target is down, because a server treats every connection as a peer.
@@ -77,22 +77,22 @@ final class Network implements AutoCloseable {
         return Stream.of(flow(one, other), flow(other, one));
     }
 
-    Stream<ProxiedRoute> linesTo(String target, List<String> sources) {
-        return lines.stream()
-                .filter(line -> line.to().equals(target) && sources.contains(line.from()))
-                .map(Line::proxy);
+    Stream<ProxiedRoute> routesTo(String target, List<String> sources) {
+        return routes.stream()
+                .filter(route -> route.to().equals(target) && sources.contains(route.from()))
+                .map(Route::proxy);
     }
 
     int connections(String from, String to) {
-        return lines.stream()
-                .filter(line -> line.from().equals(from) && line.to().equals(to))
-                .mapToInt(line -> line.proxy().connections())
+        return routes.stream()
+                .filter(route -> route.from().equals(from) && route.to().equals(to))
+                .mapToInt(route -> route.proxy().connections())
                 .sum();
     }
 
     @Override
     public void close() {
         closed = true;
-        lines.forEach(line -> line.proxy().close());
+        routes.forEach(route -> route.proxy().close());
     }
 }

@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import org.hatask.support.jdbc.DatabaseServer;
 
 /** The PostgreSQL server that the nodes use for coordination. The monitor guards the state. */
-final class PostgreSql implements Server {
+final class PostgreSql implements StoreServer {
 
     private final DatabaseServer server;
     private boolean alive = true;

@@ -75,8 +75,8 @@ final class ProxiedRoute implements AutoCloseable {
         @Override
         public void beforeConnect() throws InterruptedException {
             // A TCP handshake needs both directions.
-            toServer.pass();
-            toClient.pass();
+            toServer.awaitDelivery();
+            toClient.awaitDelivery();
         }
 
         @Override
@@ -88,13 +88,13 @@ final class ProxiedRoute implements AutoCloseable {
 
         @Override
         public boolean intercept(Direction direction, byte[] message) throws InterruptedException {
-            flow(direction).pass();
+            flow(direction).awaitDelivery();
             return true;
         }
 
         @Override
         public void beforeClose(Direction direction) throws InterruptedException {
-            flow(direction).pass();
+            flow(direction).awaitDelivery();
         }
 
         private Flow flow(Direction direction) {

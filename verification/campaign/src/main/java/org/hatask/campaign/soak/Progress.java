@@ -24,7 +24,7 @@ final class Progress {
         long failed = 0;
         long epoch = 0;
         for (String report : reports) {
-            JsonNode root = parsed(report);
+            JsonNode root = parse(report);
             for (JsonNode task : root.path("tasks")) {
                 JsonNode own =
                         task.path("byNode").path(root.path("node").path("id").asText());
@@ -38,7 +38,7 @@ final class Progress {
         epochs.add(epoch);
     }
 
-    private static JsonNode parsed(String report) {
+    private static JsonNode parse(String report) {
         try {
             return JSON.readTree(report);
         } catch (JsonProcessingException e) {
@@ -67,13 +67,13 @@ final class Progress {
     }
 
     /** Returns the number of restarts between the middles of the second and the last quarter, which a {@link Trend} compares. */
-    long restartsJudged() {
+    long restartsBetweenQuarters() {
         int size = restarts.values().size();
         return restarts.values().get(size - 1 - size / 8) - restarts.values().get(size * 3 / 8);
     }
 
     /** Returns whether restarts and calls continued in the last quarter. */
-    boolean wentOn() {
+    boolean continuedToEnd() {
         return grewInLastQuarter(restarts) && grewInLastQuarter(calls);
     }
 

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.hatask.campaign.rig.Reading;
+import org.hatask.campaign.rig.ResourceUsage;
 
 /** Collects measurements into time series. A class that appears late gets zeros for the earlier samples. */
 final class Recorder {
 
     /** The packages of classes that HA Task instantiates per link, node or call, including classes of libraries. */
-    private static final List<String> OURS = List.of(
+    private static final List<String> TRACKED_PACKAGES = List.of(
             "org.hatask.",
             "org.apache.curator.",
             "org.apache.zookeeper.",
@@ -22,7 +22,7 @@ final class Recorder {
             "io.github.resilience4j.");
 
     /** Other classes are tracked only after they reach this number of instances. */
-    private static final long MANY = 50;
+    private static final long MIN_INSTANCES = 50;
 
     static final String HEAP = "heap";
     static final String THREADS = "threads";
@@ -37,7 +37,7 @@ final class Recorder {
     private final Map<String, Map<String, Series>> figures = new LinkedHashMap<>();
     private final Map<String, Map<String, Series>> instances = new LinkedHashMap<>();
 
-    void add(String process, Reading reading) {
+    void add(String process, ResourceUsage reading) {
         add(process, HEAP, Series.Kind.HEAP, reading.heapBytes());
         add(process, THREADS, Series.Kind.COUNT, reading.threads());
         add(process, FILES, Series.Kind.COUNT, reading.files());
@@ -48,7 +48,7 @@ final class Recorder {
         int before = figure(process, HEAP).values().size() - 1;
         Set<String> classes = new HashSet<>(known.keySet());
         reading.instances().forEach((type, count) -> {
-            if (isOurs(type) || count >= MANY) {
+            if (isTracked(type) || count >= MIN_INSTANCES) {
                 classes.add(type);
             }
         });
@@ -71,18 +71,18 @@ final class Recorder {
         add(process, ZNODES, Series.Kind.COUNT, figuresOfServer.get("zk_znode_count"));
     }
 
-    private void add(String process, String what, Series.Kind kind, long value) {
+    private void add(String process, String metric, Series.Kind kind, long value) {
         figures.computeIfAbsent(process, name -> new LinkedHashMap<>())
-                .computeIfAbsent(what, name -> new Series(process, name, kind))
+                .computeIfAbsent(metric, name -> new Series(process, name, kind))
                 .add(value);
     }
 
-    static boolean isOurs(String type) {
-        return OURS.stream().anyMatch(type::startsWith);
+    static boolean isTracked(String type) {
+        return TRACKED_PACKAGES.stream().anyMatch(type::startsWith);
     }
 
-    Series figure(String process, String what) {
-        return figures.get(process).get(what);
+    Series figure(String process, String metric) {
+        return figures.get(process).get(metric);
     }
 
     List<Series> figures() {
@@ -93,7 +93,7 @@ final class Recorder {
 
     List<Series> instances(String process) {
         return instances.get(process).values().stream()
-                .sorted(Comparator.comparing(Series::what))
+                .sorted(Comparator.comparing(Series::metric))
                 .toList();
     }
 

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The values of one metric of one process, in chronological order. */
-record Series(String process, String what, Kind kind, List<Long> values) {
+record Series(String process, String metric, Kind kind, List<Long> values) {
 
     /** Defines how much a series may grow and still count as flat. */
     enum Kind {
@@ -14,20 +14,20 @@ record Series(String process, String what, Kind kind, List<Long> values) {
         COUNT(10, 8);
 
         private final int percent;
-        private final long least;
+        private final long minAllowance;
 
-        Kind(int percent, long least) {
+        Kind(int percent, long min) {
             this.percent = percent;
-            this.least = least;
+            this.minAllowance = min;
         }
 
-        long allowed(long before) {
-            return Math.max(least, before * percent / 100);
+        long allowedGrowth(long before) {
+            return Math.max(minAllowance, before * percent / 100);
         }
     }
 
-    Series(String process, String what, Kind kind) {
-        this(process, what, kind, new ArrayList<>());
+    Series(String process, String metric, Kind kind) {
+        this(process, metric, kind, new ArrayList<>());
     }
 
     void add(long value) {

@@ -4,7 +4,7 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Optional;
 import org.hatask.campaign.RunDirectory;
-import org.hatask.campaign.rig.ChurnedCluster;
+import org.hatask.campaign.rig.SoakCluster;
 import org.hatask.support.Polling;
 
 /** Runs one soak test: restarts nodes and measures resource usage for the given time, then checks for growth. */
@@ -42,8 +42,8 @@ public final class Soak {
         Recorder recorder = new Recorder();
         SoakTable table = new SoakTable(recorder, out);
         Progress progress = new Progress();
-        try (ChurnedCluster cluster =
-                new ChurnedCluster(options.directory(), options.steady(), options.seed(), options.election())) {
+        try (SoakCluster cluster =
+                new SoakCluster(options.directory(), options.steady(), options.seed(), options.election())) {
             cluster.start();
             long start = System.nanoTime();
             long end = start + options.length().toNanos();
@@ -52,21 +52,21 @@ public final class Soak {
                 Polling.pause(Duration.ofNanos(next - System.nanoTime()));
                 sample(cluster, recorder, progress);
                 long now = System.nanoTime();
-                table.row(Duration.ofNanos(now - start), progress);
+                table.printRow(Duration.ofNanos(now - start), progress);
                 // On a busy machine, taking a sample can last longer than the interval.
                 next = Math.max(next + options.interval().toNanos(), now);
             }
         }
         Verdict verdict = Verdict.of(recorder, progress);
-        table.verdict(verdict, progress);
+        table.printVerdict(verdict, progress);
         if (verdict.isFlat() && !options.keep()) {
             RunDirectory.delete(options.directory());
         }
         return verdict;
     }
 
-    private static void sample(ChurnedCluster cluster, Recorder recorder, Progress progress) {
-        cluster.measured().forEach(process -> recorder.add(process, cluster.read(process)));
+    private static void sample(SoakCluster cluster, Recorder recorder, Progress progress) {
+        cluster.measuredProcesses().forEach(process -> recorder.add(process, cluster.read(process)));
         recorder.addZooKeeper(cluster.readZooKeeper());
         progress.add(
                 cluster.restarts(),

@@ -36,7 +36,7 @@ record SoakOptions(Duration length, int steady, Election election, long seed, Pa
         require(
                 election != Election.OPERATOR,
                 "--election",
-                Arguments.written(election),
+                Arguments.toOptionValue(election),
                 "leader-latch or lowest-node-id");
         require(steady >= 2 && steady <= 9, "--steady", steady, "between 2 and 9");
     }
@@ -45,7 +45,7 @@ record SoakOptions(Duration length, int steady, Election election, long seed, Pa
         Arguments given = new Arguments(args, NAMES);
         long seed = given.seed();
         return new SoakOptions(
-                given.length(60),
+                given.duration(60),
                 (int) given.number("steady", 2),
                 given.choice("election", Election.LEADER_LATCH),
                 seed,

@@ -20,16 +20,16 @@ final class SoakTable {
 
     private final Recorder recorder;
     private final PrintStream out;
-    private boolean headed;
+    private boolean headerPrinted;
 
     SoakTable(Recorder recorder, PrintStream out) {
         this.recorder = recorder;
         this.out = out;
     }
 
-    void row(Duration at, Progress progress) {
-        if (!headed) {
-            headed = true;
+    void printRow(Duration at, Progress progress) {
+        if (!headerPrinted) {
+            headerPrinted = true;
             out.println("\nPer process: heap in MiB/threads/files/links/breakers/ZooKeeper client watchers");
             out.printf(
                     "| time | restarts (kill -9) | epoch | calls (failed) | %s | ZooKeeper: watches/sessions/znodes |%n",
@@ -56,47 +56,47 @@ final class SoakTable {
     private String cell(String process, List<String> columns) {
         return columns.stream()
                 .map(column -> recorder.figure(process, column))
-                .map(series -> shown(series, series.last()))
+                .map(series -> format(series, series.last()))
                 .collect(Collectors.joining("/"));
     }
 
-    private static String shown(Series series, long value) {
+    private static String format(Series series, long value) {
         return series.kind() == Series.Kind.HEAP
                 ? String.format(Locale.ROOT, "%.1f", value / (double) (1 << 20))
                 : Long.toString(value);
     }
 
-    void verdict(Verdict verdict, Progress progress) {
+    void printVerdict(Verdict verdict, Progress progress) {
         out.printf(
                 "%n| process | metric | second quarter | last quarter | may grow by | |%n|---|---|---|---|---|---|%n");
-        verdict.figures().forEach(trend -> trend(trend, trend.isFlat() ? "flat" : "GREW"));
-        verdict.classes().forEach(trend -> trend(trend, "GREW"));
-        verdict.bounded().forEach(trend -> trend(trend, "bounded"));
+        verdict.figures().forEach(trend -> printTrend(trend, trend.isFlat() ? "flat" : "GREW"));
+        verdict.classes().forEach(trend -> printTrend(trend, "GREW"));
+        verdict.bounded().forEach(trend -> printTrend(trend, "bounded"));
         if (!verdict.others().isEmpty()) {
             out.printf("%nOther classes that grew, for information:%n");
-            verdict.others().forEach(trend -> trend(trend, "more"));
+            verdict.others().forEach(trend -> printTrend(trend, "more"));
         }
-        if (!verdict.proves()) {
+        if (!verdict.conclusive()) {
             out.println(
                     "\nThe result is inconclusive: the last quarter had no restarts or no calls, or a metric was always zero.");
         }
         out.printf(
                 "%n%s over %d restarts between the middles of the two quarters; %d restarts in all, %d calls%n",
                 verdict.isFlat() ? "Flat" : "NOT FLAT",
-                progress.restartsJudged(),
+                progress.restartsBetweenQuarters(),
                 progress.restarts(),
                 progress.calls());
     }
 
-    private void trend(Trend trend, String judged) {
+    private void printTrend(Trend trend, String judged) {
         Series series = trend.series();
         out.printf(
                 "| %s | %s | %s | %s | %s | %s |%n",
                 series.process(),
-                series.what(),
-                shown(series, trend.before()),
-                shown(series, trend.after()),
-                shown(series, trend.allowed()),
+                series.metric(),
+                format(series, trend.before()),
+                format(series, trend.after()),
+                format(series, trend.allowedGrowth()),
                 judged);
     }
 }

@@ -11,13 +11,13 @@ import java.util.List;
  */
 record Trend(Series series, long before, long after) {
 
-    static final int FEWEST_VALUES = 8;
+    static final int MIN_VALUES = 8;
 
     /** Uses medians to ignore outliers, which occur when the JVM skips a requested garbage collection. */
     static Trend of(Series series) {
         List<Long> values = series.values();
         int size = values.size();
-        if (size < FEWEST_VALUES) {
+        if (size < MIN_VALUES) {
             throw new IllegalArgumentException(size + " values are too few to compute a trend");
         }
         return new Trend(
@@ -39,11 +39,11 @@ record Trend(Series series, long before, long after) {
         return after - before;
     }
 
-    long allowed() {
-        return series.kind().allowed(before);
+    long allowedGrowth() {
+        return series.kind().allowedGrowth(before);
     }
 
     boolean isFlat() {
-        return growth() <= allowed();
+        return growth() <= allowedGrowth();
     }
 }

@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
  * @param classes tracked classes that grew and have no bound, or exceeded their bound
  * @param bounded tracked classes that grew within their bound
  * @param others the other classes that grew most; these help to explain a growing heap
- * @param proves whether restarts and calls continued to the end, and every metric was observed
+ * @param conclusive whether restarts and calls continued to the end, and every metric was observed
  */
-record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, List<Trend> others, boolean proves) {
+record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, List<Trend> others, boolean conclusive) {
 
     private static final int OTHERS_SHOWN = 15;
 
@@ -37,34 +37,37 @@ record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, Li
                     .filter(trend -> !trend.isFlat())
                     .sorted(Comparator.comparingLong(Trend::growth).reversed())
                     .toList();
-            grown.stream().filter(Verdict::isOurs).forEach(trend -> (isWithinBound(trend) ? bounded : classes)
+            grown.stream().filter(Verdict::isTracked).forEach(trend -> (isWithinBound(trend) ? bounded : classes)
                     .add(trend));
-            grown.stream().filter(trend -> !isOurs(trend)).limit(OTHERS_SHOWN).forEach(others::add);
+            grown.stream()
+                    .filter(trend -> !isTracked(trend))
+                    .limit(OTHERS_SHOWN)
+                    .forEach(others::add);
         }
         return new Verdict(
                 recorder.figures().stream().map(Trend::of).toList(),
                 classes,
                 bounded,
                 others,
-                progress.wentOn() && allWereCounted(recorder.figures()));
+                progress.continuedToEnd() && allWereCounted(recorder.figures()));
     }
 
     /** Returns whether every metric was above zero at least once. A metric that is always zero may name a renamed class. */
     private static boolean allWereCounted(List<Series> figures) {
-        return figures.stream().collect(Collectors.groupingBy(Series::what)).values().stream()
+        return figures.stream().collect(Collectors.groupingBy(Series::metric)).values().stream()
                 .allMatch(same -> same.stream()
                         .anyMatch(series -> series.values().stream().anyMatch(value -> value > 0)));
     }
 
     private static boolean isWithinBound(Trend trend) {
-        return trend.after() <= BOUNDS.getOrDefault(trend.series().what(), 0L);
+        return trend.after() <= BOUNDS.getOrDefault(trend.series().metric(), 0L);
     }
 
-    private static boolean isOurs(Trend trend) {
-        return Recorder.isOurs(trend.series().what());
+    private static boolean isTracked(Trend trend) {
+        return Recorder.isTracked(trend.series().metric());
     }
 
     boolean isFlat() {
-        return proves && classes.isEmpty() && figures.stream().allMatch(Trend::isFlat);
+        return conclusive && classes.isEmpty() && figures.stream().allMatch(Trend::isFlat);
     }
 }

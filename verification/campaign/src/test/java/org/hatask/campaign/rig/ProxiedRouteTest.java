@@ -45,8 +45,8 @@ class ProxiedRouteTest {
         return new Socket("127.0.0.1", proxy.port());
     }
 
-    private static int read(Socket socket, int patienceMillis) throws IOException {
-        socket.setSoTimeout(patienceMillis);
+    private static int read(Socket socket, int timeoutMillis) throws IOException {
+        socket.setSoTimeout(timeoutMillis);
         return socket.getInputStream().read();
     }
 
@@ -90,8 +90,8 @@ class ProxiedRouteTest {
     }
 
     @Test
-    void aSlowLineDelivers() throws IOException {
-        there.slow(Duration.ofMillis(100), 0);
+    void aSlowRouteDelivers() throws IOException {
+        there.slowDown(Duration.ofMillis(100), 0);
         long start = System.nanoTime();
         try (Socket client = dial();
                 Socket accepted = server.accept()) {
@@ -102,7 +102,7 @@ class ProxiedRouteTest {
     }
 
     @Test
-    void aLineToNobodyRefusesAsNobodyWould() throws IOException {
+    void aRouteRefusesConnectionsWhileItsTargetIsDown() throws IOException {
         proxy.targetListens(false);
         assertThatThrownBy(this::dial).isInstanceOf(ConnectException.class);
 
@@ -115,7 +115,7 @@ class ProxiedRouteTest {
     }
 
     @Test
-    void theDoorClosesWhenTheTargetRefuses() throws IOException {
+    void theProxyStopsListeningWhenTheTargetRefuses() throws IOException {
         server.close();
         there.cut(); // The cut prevents the reset from arriving before the connect has returned.
         try (Socket client = dial()) {
@@ -134,7 +134,7 @@ class ProxiedRouteTest {
     }
 
     @Test
-    void aRejectingLineResetsWhatIsOpenAndRefusesWhatIsNew() throws IOException {
+    void aRejectingRouteResetsOpenConnectionsAndRefusesNewOnes() throws IOException {
         try (Socket client = dial();
                 Socket accepted = server.accept()) {
             proxy.reject();

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
-import org.hatask.campaign.rig.ChurnedCluster;
-import org.hatask.campaign.rig.Reading;
+import org.hatask.campaign.rig.ResourceUsage;
+import org.hatask.campaign.rig.SoakCluster;
 import org.junit.jupiter.api.Test;
 
 /** Each test simulates a soak test of sixty samples and varies one aspect. */
@@ -28,7 +28,7 @@ class VerdictTest {
         Recorder recorder = new Recorder();
         Progress progress = new Progress();
         for (long minute = 0; minute < 60; minute++) {
-            for (String process : List.of("n1", ChurnedCluster.RESTARTING)) {
+            for (String process : List.of("n1", SoakCluster.RESTARTING)) {
                 recorder.add(process, reading(minute));
             }
             recorder.addZooKeeper(Map.of(
@@ -45,18 +45,18 @@ class VerdictTest {
         return Verdict.of(recorder, progress);
     }
 
-    private Reading reading(long minute) {
+    private ResourceUsage reading(long minute) {
         Map<String, Long> counted = new HashMap<>();
         instances.forEach((type, count) -> counted.put(type, count.applyAsLong(minute)));
         counted.values().removeIf(count -> count == 0);
-        return new Reading(
+        return new ResourceUsage(
                 heap.applyAsLong(minute), threads.applyAsLong(minute), files.applyAsLong(minute), Map.copyOf(counted));
     }
 
     private static List<String> grown(Verdict verdict) {
         return verdict.figures().stream()
                 .filter(trend -> !trend.isFlat())
-                .map(trend -> trend.series().process() + " " + trend.series().what())
+                .map(trend -> trend.series().process() + " " + trend.series().metric())
                 .toList();
     }
 
@@ -103,7 +103,7 @@ class VerdictTest {
 
         assertThat(verdict.classes())
                 .extracting(
-                        trend -> trend.series().process() + " " + trend.series().what())
+                        trend -> trend.series().process() + " " + trend.series().metric())
                 .containsExactly(
                         "n1 org.hatask.internal.link.PeerLinks", "restarting org.hatask.internal.link.PeerLinks");
         assertThat(verdict.isFlat()).isFalse();
@@ -127,21 +127,21 @@ class VerdictTest {
         Verdict verdict = verdict();
 
         assertThat(verdict.others())
-                .extracting(trend -> trend.series().what())
+                .extracting(trend -> trend.series().metric())
                 .containsExactly("java.lang.String", "java.lang.String");
         assertThat(verdict.isFlat()).isTrue();
     }
 
     @Test
-    void nothingIsProvedWhenNobodyCame() {
+    void aSoakWithoutRestartsIsInconclusive() {
         restarts = minute -> Math.min(minute, 40);
 
-        assertThat(verdict().proves()).isFalse();
+        assertThat(verdict().conclusive()).isFalse();
         assertThat(verdict().isFlat()).isFalse();
     }
 
     @Test
-    void nothingIsProvedWhenNobodyCalled() {
+    void aSoakWithoutCallsIsInconclusive() {
         calls = minute -> Math.min(minute, 40);
 
         assertThat(verdict().isFlat()).isFalse();

@@ -190,8 +190,8 @@ class ConsoleTest {
         nodes.awaitAgreement();
         browser = Browser.start();
         // A past to show.
-        nodes.lead("n2");
-        nodes.lead("n1");
+        nodes.makeMaster("n2");
+        nodes.makeMaster("n1");
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         for (int i = 0; i < 12; i++) {
             durable.submit("desk.confirm", (i % 6 == 5 ? "bad-" : "t-") + i);
@@ -628,7 +628,7 @@ class ConsoleTest {
                         assertThat(action.by()).isEqualTo("olga");
                     });
         } finally {
-            nodes.order("n1", CommandKind.RESUME, "guarded");
+            nodes.execute("n1", CommandKind.RESUME, "guarded");
             nodes.stop("guarded");
         }
     }

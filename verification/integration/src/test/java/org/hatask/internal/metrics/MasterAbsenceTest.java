@@ -92,7 +92,7 @@ class MasterAbsenceTest {
         Scrape before = scrape("n1");
         assertThat(before.sum("ha_cluster_master_absences_seconds_count")).isZero();
 
-        Operator.order(
+        Operator.execute(
                 nodes.node("n1").context(),
                 OperatorAction.CommandKind.DEMOTE,
                 nodes.master().id());
@@ -103,7 +103,7 @@ class MasterAbsenceTest {
                 .isZero();
         await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master"))
                 .isZero());
-        Operator.order(nodes.node("n1").context(), OperatorAction.CommandKind.PROMOTE, "n2");
+        Operator.execute(nodes.node("n1").context(), OperatorAction.CommandKind.PROMOTE, "n2");
 
         await().untilAsserted(() -> {
             Scrape after = scrape("n1");

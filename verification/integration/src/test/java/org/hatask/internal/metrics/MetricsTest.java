@@ -102,7 +102,7 @@ class MetricsTest {
     static void start() throws Exception {
         nodes = new TestNodes(
                 Application.class,
-                TestNodes.EVERYTHING,
+                TestNodes.ALL_AUTO_CONFIGURATIONS,
                 "management.endpoints.web.exposure.include=ha,health,prometheus",
                 "ha.metrics.durable-refresh=1s",
                 "ha.groups.accounts.partitions=8",
@@ -110,7 +110,7 @@ class MetricsTest {
         nodes.startAll("n1");
         nodes.start("n2", "ha.executor.threads=1");
         nodes.awaitAgreement();
-        nodes.lead("n1");
+        nodes.makeMaster("n1");
     }
 
     @AfterAll
@@ -156,10 +156,10 @@ class MetricsTest {
         double before = scrape("n1").sum("ha_cluster_master_changes_total");
         double epoch = scrape("n1").sum("ha_cluster_epoch");
 
-        nodes.lead("n2");
+        nodes.makeMaster("n2");
         await().untilAsserted(() ->
                 assertThat(scrape("n2").sum("ha_node_role", "role=master")).isOne());
-        nodes.lead("n1");
+        nodes.makeMaster("n1");
 
         await().untilAsserted(() -> {
             assertThat(scrape("n1").sum("ha_cluster_master_changes_total")).isEqualTo(before + 2);

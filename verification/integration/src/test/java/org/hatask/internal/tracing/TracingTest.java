@@ -52,7 +52,7 @@ import org.springframework.context.annotation.Configuration;
         classes = TracingTest.Application.class,
         properties = {
             Boot.NO_DATABASE,
-            TestNodes.PATIENT_LINKS,
+            TestNodes.LONG_CONNECT_TIMEOUT,
             "spring.test.observability.auto-configure=true",
             "management.tracing.enabled=true",
             "management.tracing.sampling.probability=1.0",

@@ -17,7 +17,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 public final class RestartingNode {
 
     /** The time for a closed node to finish its asynchronous cleanup. */
-    private static final int A_MOMENT_MILLIS = 1_000;
+    private static final int CLEANUP_MILLIS = 1_000;
 
     private static final CountDownLatch NEVER = new CountDownLatch(1);
 
@@ -28,7 +28,7 @@ public final class RestartingNode {
             String id = number % 2 == 0 ? "r1" : "r1-" + number;
             Path restarts = runOne(id, args);
             Files.writeString(restarts, id + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-            holdStill(restarts.resolveSibling("hold"), restarts.resolveSibling("held"));
+            pauseForMeasurement(restarts.resolveSibling("hold"), restarts.resolveSibling("held"));
         }
     }
 
@@ -44,10 +44,10 @@ public final class RestartingNode {
     }
 
     /** Pauses between two nodes while the soak test measures this JVM. */
-    private static void holdStill(Path hold, Path held) throws Exception {
+    private static void pauseForMeasurement(Path hold, Path held) throws Exception {
         if (Files.exists(hold)) {
-            replaceLast();
-            pause(A_MOMENT_MILLIS);
+            releaseLastApplication();
+            pause(CLEANUP_MILLIS);
             Files.createFile(held);
             while (Files.exists(hold)) {
                 pause(20);
@@ -57,7 +57,7 @@ public final class RestartingNode {
     }
 
     /** Starts an empty application, because Spring Boot's logging retains the last application through its environment. */
-    private static void replaceLast() {
+    private static void releaseLastApplication() {
         new SpringApplicationBuilder(Object.class)
                 .web(WebApplicationType.NONE)
                 .registerShutdownHook(false)

@@ -17,7 +17,7 @@ class SoakCallers implements DisposableBean {
     private static final int CALLERS = 3;
 
     private final SoakTasks tasks;
-    private final CountDownLatch quiet = new CountDownLatch(1);
+    private final CountDownLatch stopped = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
 
     /** A call of any task method. */
@@ -32,14 +32,14 @@ class SoakCallers implements DisposableBean {
     @EventListener(ApplicationReadyEvent.class)
     void start() {
         for (int i = 0; i < CALLERS; i++) {
-            Thread thread = new Thread(this::callOn, "caller-" + i);
+            Thread thread = new Thread(this::callLoop, "caller-" + i);
             thread.setDaemon(true);
             threads.add(thread);
             thread.start();
         }
     }
 
-    private void callOn() {
+    private void callLoop() {
         List<Call> calls = List.of(
                 tasks::any,
                 tasks::again,
@@ -52,7 +52,7 @@ class SoakCallers implements DisposableBean {
                 tasks::again,
                 tasks::fails);
         try {
-            for (int number = 0; !quiet.await(pause(), TimeUnit.MILLISECONDS); number++) {
+            for (int number = 0; !stopped.await(pause(), TimeUnit.MILLISECONDS); number++) {
                 try {
                     calls.get(number % calls.size()).make(Integer.toString(number));
                 } catch (InterruptedException e) {
@@ -72,7 +72,7 @@ class SoakCallers implements DisposableBean {
 
     @Override
     public void destroy() throws InterruptedException {
-        quiet.countDown();
+        stopped.countDown();
         for (Thread thread : threads) {
             thread.join();
         }

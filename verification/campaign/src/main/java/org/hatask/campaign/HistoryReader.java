@@ -15,11 +15,11 @@ import org.hatask.campaign.check.ProcessLog;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the event files of all processes into a {@link History}. */
-final class Recording {
+final class HistoryReader {
 
     private static final String SUFFIX = ".events";
 
-    private Recording() {}
+    private HistoryReader() {}
 
     static History read(
             Path directory,

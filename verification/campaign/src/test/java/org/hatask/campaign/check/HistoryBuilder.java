@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a history event by event. Times are in milliseconds. */
-final class Past {
+final class HistoryBuilder {
 
     private final Map<String, List<Event>> processes = new TreeMap<>();
     private final List<History.Append> unfenced = new ArrayList<>();
@@ -17,45 +17,45 @@ final class Past {
     private @Nullable Duration health = Duration.ofMillis(500);
 
     /** Adds an {@code alive} event every 50 ms. */
-    Past alive(String process, long from, long to) {
+    HistoryBuilder alive(String process, long from, long to) {
         for (long millis = from; millis <= to; millis += 50) {
             event(process, millis, "alive");
         }
         return this;
     }
 
-    Past event(String process, long millis, String kind, String... fields) {
+    HistoryBuilder event(String process, long millis, String kind, String... fields) {
         processes
                 .computeIfAbsent(process, name -> new ArrayList<>())
                 .add(new Event(millis * 1_000_000, kind, List.of(fields)));
         return this;
     }
 
-    Past append(String process, long checkedMillis, String id, long epoch) {
+    HistoryBuilder append(String process, long checkedMillis, String id, long epoch) {
         unfenced.add(new History.Append(checkedMillis * 1_000_000, process, id, epoch, ""));
         return this;
     }
 
-    Past row(String id, long epoch) {
+    HistoryBuilder row(String id, long epoch) {
         return row(id, epoch, "");
     }
 
-    Past row(String id, long epoch, String partition) {
+    HistoryBuilder row(String id, long epoch, String partition) {
         fenced.add(new History.Row(fenced.size() + 1, id, epoch, partition, "n?"));
         return this;
     }
 
-    Past refusal(long from, long to) {
+    HistoryBuilder refusal(long from, long to) {
         refusals.add(new History.Refusal(from * 1_000_000, to * 1_000_000));
         return this;
     }
 
-    Past health(@Nullable Duration after) {
+    HistoryBuilder health(@Nullable Duration after) {
         health = after;
         return this;
     }
 
-    Checker.Verdict verdict() {
+    Checker.CheckResult verdict() {
         return Checker.check(new History(
                 processes.entrySet().stream()
                         .map(process -> new ProcessLog(process.getKey(), process.getValue()))
@@ -68,7 +68,7 @@ final class Past {
                 health));
     }
 
-    List<Finding.Rule> broken() {
+    List<Finding.Rule> violatedRules() {
         return verdict().findings().stream().map(Finding::rule).distinct().toList();
     }
 }

@@ -9,11 +9,11 @@ import java.util.Map;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
 
-class ProbeTest {
+class ResourceProbeTest {
 
     @Test
     void aHistogramIsReadWithItsTotal() {
-        Reading reading = Probe.reading(
+        ResourceUsage reading = ResourceProbe.parseHistogram(
                 List.of(
                         "4711:",
                         " num     #instances         #bytes  class name (module)",
@@ -33,7 +33,7 @@ class ProbeTest {
 
     @Test
     void whatIsNoHistogramIsShown() {
-        assertThatThrownBy(() -> Probe.reading(List.of("4711:", "Connection refused"), 0, 0))
+        assertThatThrownBy(() -> ResourceProbe.parseHistogram(List.of("4711:", "Connection refused"), 0, 0))
                 .hasMessageContaining("4711: Connection refused");
     }
 
@@ -44,6 +44,6 @@ class ProbeTest {
         child.start();
         child.kill();
 
-        assertThat(Probe.jvm(child)).isEmpty();
+        assertThat(ResourceProbe.jvm(child)).isEmpty();
     }
 }

@@ -8,23 +8,23 @@ import org.hatask.support.Polling;
 import org.hatask.support.process.JavaProcess;
 
 /** Repeatedly starts a node, lets the node run for a few seconds, and then kills or stops it. Runs on its own thread. */
-final class Churn implements AutoCloseable {
+final class NodeRestarter implements AutoCloseable {
 
-    private static final Duration TO_START = Duration.ofSeconds(60);
-    private static final Duration TO_STOP = Duration.ofSeconds(20);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private final JavaProcess node;
-    private final BooleanSupplier answers;
+    private final BooleanSupplier responds;
     private final Random random;
     private final AtomicLong kills = new AtomicLong();
     private final AtomicLong stops = new AtomicLong();
     private final Thread thread = new Thread(this::run, "churn");
     private volatile boolean closed;
 
-    /** @param answers returns whether the node responds */
-    Churn(JavaProcess node, BooleanSupplier answers, long seed) {
+    /** @param responds returns whether the node responds */
+    NodeRestarter(JavaProcess node, BooleanSupplier responds, long seed) {
         this.node = node;
-        this.answers = answers;
+        this.responds = responds;
         this.random = new Random(seed);
         thread.setDaemon(true);
     }
@@ -36,7 +36,7 @@ final class Churn implements AutoCloseable {
     private void run() {
         while (!closed) {
             node.start();
-            boolean worked = Polling.until(TO_START, () -> closed || !node.isAlive() || answers.getAsBoolean())
+            boolean worked = Polling.until(START_TIMEOUT, () -> closed || !node.isAlive() || responds.getAsBoolean())
                     && node.isAlive();
             Polling.until(Duration.ofMillis(random.nextInt(1_000, 6_000)), () -> closed);
             if (random.nextInt(3) > 0) {
@@ -44,7 +44,7 @@ final class Churn implements AutoCloseable {
                 kills.addAndGet(worked ? 1 : 0);
             } else {
                 node.terminate();
-                if (!node.waitFor(TO_STOP)) {
+                if (!node.waitFor(STOP_TIMEOUT)) {
                     node.kill();
                 }
                 stops.addAndGet(worked ? 1 : 0);
@@ -58,7 +58,7 @@ final class Churn implements AutoCloseable {
     }
 
     /** Returns how often the node was killed or stopped after a successful start. */
-    long ends() {
+    long restarts() {
         return kills.get() + stops.get();
     }
 
@@ -66,7 +66,7 @@ final class Churn implements AutoCloseable {
     public void close() {
         closed = true;
         try {
-            thread.join(TO_STOP.plus(TO_STOP).toMillis());
+            thread.join(STOP_TIMEOUT.plus(STOP_TIMEOUT).toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

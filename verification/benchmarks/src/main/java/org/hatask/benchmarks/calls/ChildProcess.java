@@ -11,36 +11,38 @@ import org.hatask.benchmarks.Benchmarks;
 import org.hatask.support.process.JavaProcess;
 
 /** A child process of a benchmark. Commands and responses are lines on its standard input and output. */
-public final class Child implements AutoCloseable {
+public final class ChildProcess implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
     private final JavaProcess process;
-    private final BufferedReader from;
-    private final PrintWriter to;
+    private final BufferedReader responses;
+    private final PrintWriter commands;
 
-    private Child(JavaProcess process) {
+    private ChildProcess(JavaProcess process) {
         this.process = process;
-        this.from = process.process().inputReader(StandardCharsets.UTF_8);
-        this.to = new PrintWriter(process.process().outputWriter(StandardCharsets.UTF_8), true);
+        this.responses = process.process().inputReader(StandardCharsets.UTF_8);
+        this.commands = new PrintWriter(process.process().outputWriter(StandardCharsets.UTF_8), true);
     }
 
-    static Child start(Contenders contender, Place place, List<String> moreJavaOptions) throws IOException {
+    static ChildProcess start(Contenders contender, ProcessPosition position, List<String> moreJavaOptions)
+            throws IOException {
         List<String> javaOptions = new ArrayList<>(contender.javaOptions());
         javaOptions.addAll(moreJavaOptions);
-        return start(contender.classPath(), javaOptions, "member", contender.option(), place.toString());
+        return start(contender.classPath(), javaOptions, "member", contender.option(), position.toString());
     }
 
     /**
-     * @param arguments passed to {@link Benchmarks}; the command must respond with {@link Member#say} and exit at the end of
+     * @param arguments passed to {@link Benchmarks}; the command must respond with {@link ContenderProcess#respond} and exit at the end of
      * its input
      */
-    public static Child start(List<String> javaOptions, String... arguments) throws IOException {
+    public static ChildProcess start(List<String> javaOptions, String... arguments) throws IOException {
         return start(System.getProperty("java.class.path"), javaOptions, arguments);
     }
 
-    private static Child start(String classPath, List<String> javaOptions, String... arguments) throws IOException {
-        return new Child(JavaProcess.mainClass(Benchmarks.class.getName())
+    private static ChildProcess start(String classPath, List<String> javaOptions, String... arguments)
+            throws IOException {
+        return new ChildProcess(JavaProcess.mainClass(Benchmarks.class.getName())
                 .classPath(classPath)
                 .options(javaOptions)
                 .arguments(arguments)
@@ -49,23 +51,23 @@ public final class Child implements AutoCloseable {
     }
 
     /** Waits until the process is ready. */
-    public void await() throws IOException {
-        answer();
+    public void awaitReady() throws IOException {
+        readResponse();
     }
 
-    public String ask(String question) throws IOException {
-        tell(question);
-        return answer();
+    public String request(String command) throws IOException {
+        send(command);
+        return readResponse();
     }
 
-    public void tell(String question) {
-        to.println(question);
+    public void send(String command) {
+        commands.println(command);
     }
 
-    public String answer() throws IOException {
-        for (String line = from.readLine(); line != null; line = from.readLine()) {
-            if (line.startsWith(Member.MARK)) {
-                return line.substring(Member.MARK.length());
+    public String readResponse() throws IOException {
+        for (String line = responses.readLine(); line != null; line = responses.readLine()) {
+            if (line.startsWith(ContenderProcess.RESPONSE_PREFIX)) {
+                return line.substring(ContenderProcess.RESPONSE_PREFIX.length());
             }
         }
         throw new IllegalStateException("Process " + process.pid() + " has exited: "
@@ -93,8 +95,8 @@ public final class Child implements AutoCloseable {
     /** Lets the process exit by itself, and kills it after a timeout. */
     @Override
     public void close() throws Exception {
-        to.close();
-        if (!process.waitFor(PATIENCE)) {
+        commands.close();
+        if (!process.waitFor(EXIT_TIMEOUT)) {
             System.err.println("Process " + process.pid() + " did not exit in time and is killed");
             process.kill();
         }

@@ -10,11 +10,11 @@ import org.springframework.stereotype.Component;
 
 /** Records the mastership events that this node receives. */
 @Component
-class MasterDiary {
+class MastershipRecorder {
 
     private final EventLog events;
 
-    MasterDiary(EventLog events) {
+    MastershipRecorder(EventLog events) {
         this.events = events;
     }
 

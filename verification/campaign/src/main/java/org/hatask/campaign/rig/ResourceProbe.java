@@ -16,22 +16,22 @@ import java.util.stream.Stream;
 import org.hatask.support.process.JavaProcess;
 
 /** Measures processes from the outside, so that measuring does not affect the result. Needs the JDK's {@code jcmd}. */
-final class Probe {
+final class ResourceProbe {
 
-    private static final Pattern OF_CLASS = Pattern.compile("\\s*\\d+:\\s+(\\d+)\\s+\\d+\\s+(\\S+).*");
+    private static final Pattern CLASS_LINE = Pattern.compile("\\s*\\d+:\\s+(\\d+)\\s+\\d+\\s+(\\S+).*");
     private static final Pattern TOTAL = Pattern.compile("Total\\s+\\d+\\s+(\\d+)\\s*");
 
-    private Probe() {}
+    private ResourceProbe() {}
 
     /** Measures a JVM. Returns empty if the process has exited. */
-    static Optional<Reading> jvm(JavaProcess child) {
+    static Optional<ResourceUsage> jvm(JavaProcess child) {
         long pid = child.pid();
         // Objects that await finalization are garbage, but survive the first collection.
         jcmd(pid, "GC.run");
         jcmd(pid, "GC.run_finalization");
         List<String> histogram = jcmd(pid, "GC.class_histogram");
         try {
-            return Optional.of(reading(histogram, threads(pid), files(pid)));
+            return Optional.of(parseHistogram(histogram, threads(pid), files(pid)));
         } catch (IOException e) {
             return Optional.empty();
         } catch (IllegalArgumentException e) {
@@ -42,11 +42,11 @@ final class Probe {
         }
     }
 
-    static Reading reading(List<String> histogram, long threads, long files) {
+    static ResourceUsage parseHistogram(List<String> histogram, long threads, long files) {
         Map<String, Long> instances = new HashMap<>();
         long bytes = -1;
         for (String line : histogram) {
-            Matcher ofClass = OF_CLASS.matcher(line);
+            Matcher ofClass = CLASS_LINE.matcher(line);
             Matcher total = TOTAL.matcher(line);
             if (ofClass.matches()) {
                 instances.merge(ofClass.group(2), Long.parseLong(ofClass.group(1)), Long::sum);
@@ -58,7 +58,7 @@ final class Probe {
             throw new IllegalArgumentException("jcmd GC.class_histogram returned no total: "
                     + String.join(" ", histogram.subList(0, Math.min(5, histogram.size()))));
         }
-        return new Reading(bytes, threads, files, instances);
+        return new ResourceUsage(bytes, threads, files, instances);
     }
 
     private static List<String> jcmd(long pid, String command) {

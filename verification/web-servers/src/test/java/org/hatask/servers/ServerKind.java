@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The web server of a node. Names that end in 4 use Spring Boot 4; the others use Spring Boot 3.5. */
-enum Kind {
+enum ServerKind {
     TOMCAT("jetty.*|" + Names.UNDERTOW + "|" + Names.JAKARTA + "|" + Names.REACTIVE),
     JETTY("tomcat-embed-(core|websocket).*|" + Names.UNDERTOW + "|" + Names.REACTIVE),
     UNDERTOW("tomcat-embed-(core|websocket).*|jetty.*|" + Names.REACTIVE),
@@ -32,10 +32,10 @@ enum Kind {
                 "(spring-boot-)?(tomcat|jetty).*|spring-(boot-)?webmvc.*|spring-boot-servlet.*|" + JAKARTA;
     }
 
-    private final Pattern foreign;
+    private final Pattern excludedJars;
 
-    Kind(String foreign) {
-        this.foreign = Pattern.compile(foreign);
+    ServerKind(String foreign) {
+        this.excludedJars = Pattern.compile(foreign);
     }
 
     private boolean isOnSpringBoot4() {
@@ -60,7 +60,8 @@ enum Kind {
     String classPath() {
         String all = System.getProperty("java.class.path");
         return Arrays.stream((isOnSpringBoot4() ? springBoot4() : all).split(File.pathSeparator))
-                .filter(entry -> !foreign.matcher(new File(entry).getName()).matches())
+                .filter(entry ->
+                        !excludedJars.matcher(new File(entry).getName()).matches())
                 .collect(Collectors.joining(File.pathSeparator));
     }
 

@@ -12,9 +12,9 @@ import java.util.function.IntPredicate;
 import org.HdrHistogram.Histogram;
 
 /** Generates load from several threads. Each thread makes its next call after the previous call has returned. */
-final class Load implements AutoCloseable {
+final class LoadGenerator implements AutoCloseable {
 
-    private static final Duration LONGEST = Duration.ofMinutes(10);
+    private static final Duration MAX_LATENCY = Duration.ofMinutes(10);
 
     /** The number of threads that make short calls at a fixed rate. */
     private static final int PACED_CALLERS = 8;
@@ -22,14 +22,14 @@ final class Load implements AutoCloseable {
     /** The time for the background load to start before short calls are measured. */
     private static final int LEAD_MILLIS = 500;
 
-    private final Contender.Caller caller;
+    private final CallContender.Caller caller;
     private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "caller");
         thread.setDaemon(true);
         return thread;
     });
 
-    Load(Contender.Caller caller) {
+    LoadGenerator(CallContender.Caller caller) {
         this.caller = caller;
     }
 
@@ -41,10 +41,10 @@ final class Load implements AutoCloseable {
      * @param p99Nanos the 99th percentile of the latency
      * @param p999Nanos the 99.9th percentile of the latency
      */
-    record Measured(long calls, double perSecond, long p50Nanos, long p99Nanos, long p999Nanos) {
+    record Measurement(long calls, double perSecond, long p50Nanos, long p99Nanos, long p999Nanos) {
 
-        private static Measured of(Histogram times, long nanos) {
-            return new Measured(
+        private static Measurement of(Histogram times, long nanos) {
+            return new Measurement(
                     times.getTotalCount(),
                     times.getTotalCount() / (nanos / 1e9),
                     times.getValueAtPercentile(50),
@@ -57,9 +57,9 @@ final class Load implements AutoCloseable {
             return calls + " " + perSecond + " " + p50Nanos + " " + p99Nanos + " " + p999Nanos;
         }
 
-        static Measured parse(String text) {
+        static Measurement parse(String text) {
             String[] parts = text.split(" ");
-            return new Measured(
+            return new Measurement(
                     Long.parseLong(parts[0]),
                     Double.parseDouble(parts[1]),
                     Long.parseLong(parts[2]),
@@ -69,7 +69,7 @@ final class Load implements AutoCloseable {
     }
 
     /** Measures calls at the maximum rate. Fails if a call fails or returns a wrong result. */
-    Measured run(int callers, int bytes, int millis) throws Exception {
+    Measurement run(int callers, int bytes, int millis) throws Exception {
         String text = "x".repeat(bytes);
         long start = System.nanoTime();
         long end = start + millis * 1_000_000L;
@@ -82,11 +82,11 @@ final class Load implements AutoCloseable {
         for (Future<Histogram> one : running) {
             all.add(one.get());
         }
-        return Measured.of(all, System.nanoTime() - start);
+        return Measurement.of(all, System.nanoTime() - start);
     }
 
     private Histogram call(String text, int number, long end) throws Exception {
-        String expected = Contender.answer(text, number);
+        String expected = CallContender.execute(text, number);
         Histogram times = newHistogram();
         long before = System.nanoTime();
         while (before - end < 0) {
@@ -106,16 +106,16 @@ final class Load implements AutoCloseable {
      *
      * @param millis how long the short calls are measured
      * @param perSecond the total rate of short calls from {@link #PACED_CALLERS} threads
-     * @param resting the number of threads that make long calls
-     * @param restMillis the duration of a long call
+     * @param longCallers the number of threads that make long calls
+     * @param longMillis the duration of a long call
      * @param largePerSecond the rate of large calls, from one thread
      * @param largeBytes the size of the argument and of the result of a large call
      */
-    record Mix(int millis, int perSecond, int resting, int restMillis, int largePerSecond, int largeBytes) {
+    record Mix(int millis, int perSecond, int longCallers, int longMillis, int largePerSecond, int largeBytes) {
 
         @Override
         public String toString() {
-            return millis + " " + perSecond + " " + resting + " " + restMillis + " " + largePerSecond + " "
+            return millis + " " + perSecond + " " + longCallers + " " + longMillis + " " + largePerSecond + " "
                     + largeBytes;
         }
 
@@ -125,43 +125,45 @@ final class Load implements AutoCloseable {
     }
 
     /** Measures the latency of the short calls. Fails if a call fails or returns a wrong result. */
-    Measured mixed(Mix mix) throws Exception {
+    Measurement runMixed(Mix mix) throws Exception {
         long start = System.nanoTime();
         long measured = start + LEAD_MILLIS * 1_000_000L;
         long end = measured + mix.millis() * 1_000_000L;
-        List<Future<?>> beside = new ArrayList<>();
-        for (int i = 0; i < mix.resting(); i++) {
-            beside.add(threads.submit(() -> {
+        List<Future<?>> background = new ArrayList<>();
+        for (int i = 0; i < mix.longCallers(); i++) {
+            background.add(threads.submit(() -> {
                 while (System.nanoTime() - end < 0) {
-                    caller.rest(mix.restMillis());
+                    caller.longCall(mix.longMillis());
                 }
                 return null;
             }));
         }
         if (mix.largePerSecond() > 0) {
-            beside.add(threads.submit(() -> pace("x".repeat(mix.largeBytes()), 0, start, mix.largePerSecond(), end)));
+            background.add(threads.submit(
+                    () -> callAtFixedRate("x".repeat(mix.largeBytes()), 0, start, mix.largePerSecond(), end)));
         }
         List<Future<Histogram>> running = new ArrayList<>();
         for (int i = 0; i < PACED_CALLERS; i++) {
             int number = i;
             // Stagger the threads.
             long first = measured + i * 1_000_000_000L / mix.perSecond();
-            running.add(
-                    threads.submit(() -> pace("short", number, first, (double) mix.perSecond() / PACED_CALLERS, end)));
+            running.add(threads.submit(
+                    () -> callAtFixedRate("short", number, first, (double) mix.perSecond() / PACED_CALLERS, end)));
         }
         Histogram all = newHistogram();
         for (Future<Histogram> one : running) {
             all.add(one.get());
         }
-        for (Future<?> one : beside) {
+        for (Future<?> one : background) {
             one.get();
         }
-        return Measured.of(all, end - measured);
+        return Measurement.of(all, end - measured);
     }
 
     /** Makes calls at a fixed rate. If a slow call delays the next call, the delay counts as latency of the next call. */
-    private Histogram pace(String text, int number, long first, double perSecond, long end) throws Exception {
-        String expected = Contender.answer(text, number);
+    private Histogram callAtFixedRate(String text, int number, long first, double perSecond, long end)
+            throws Exception {
+        String expected = CallContender.execute(text, number);
         long interval = (long) (1e9 / perSecond);
         Histogram times = newHistogram();
         for (long due = first; due - end < 0; due += interval) {
@@ -180,13 +182,13 @@ final class Load implements AutoCloseable {
     }
 
     /** Makes concurrent long calls, retries each until it succeeds, and returns their start times. */
-    String rest(int calls, int millis) throws Exception {
+    String runLongCalls(int calls, int millis) throws Exception {
         List<Future<String>> running = new ArrayList<>();
         for (int i = 0; i < calls; i++) {
             running.add(threads.submit(() -> {
                 while (true) {
                     try {
-                        return caller.rest(millis);
+                        return caller.longCall(millis);
                     } catch (Exception e) {
                         // Retry, as an application would.
                     }
@@ -201,12 +203,12 @@ final class Load implements AutoCloseable {
     }
 
     /** Records when calls complete. Failed calls are counted and do not stop the measurement. */
-    Timeline watch(int callers, int bytes, int millis) throws Exception {
+    CompletionTimeline watch(int callers, int bytes, int millis) throws Exception {
         String text = "x".repeat(bytes);
-        return watch(callers, millis, number -> isAnswered(text, number));
+        return watch(callers, millis, number -> callSucceeds(text, number));
     }
 
-    Timeline watchMaster(int callers, int millis) throws Exception {
+    CompletionTimeline watchMaster(int callers, int millis) throws Exception {
         return watch(callers, millis, number -> master() >= 0);
     }
 
@@ -219,10 +221,10 @@ final class Load implements AutoCloseable {
         }
     }
 
-    private Timeline watch(int callers, int millis, IntPredicate call) throws Exception {
+    private CompletionTimeline watch(int callers, int millis, IntPredicate call) throws Exception {
         long start = System.nanoTime();
         long end = start + millis * 1_000_000L;
-        Timeline timeline = new Timeline(start, millis);
+        CompletionTimeline timeline = new CompletionTimeline(start, millis);
         List<Future<?>> running = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
             int number = i;
@@ -234,7 +236,7 @@ final class Load implements AutoCloseable {
         return timeline;
     }
 
-    private static void watch(BooleanSupplier call, long end, Timeline timeline) {
+    private static void watch(BooleanSupplier call, long end, CompletionTimeline timeline) {
         long before = System.nanoTime();
         while (before - end < 0) {
             boolean answered = call.getAsBoolean();
@@ -248,9 +250,9 @@ final class Load implements AutoCloseable {
         }
     }
 
-    private boolean isAnswered(String text, int number) {
+    private boolean callSucceeds(String text, int number) {
         try {
-            return Contender.answer(text, number).equals(caller.work(text, number));
+            return CallContender.execute(text, number).equals(caller.work(text, number));
         } catch (Exception e) {
             return false;
         }
@@ -258,7 +260,7 @@ final class Load implements AutoCloseable {
 
     /** Allocates the full range at once, because resizing would distort the measurement. */
     private static Histogram newHistogram() {
-        return new Histogram(LONGEST.toNanos(), 2);
+        return new Histogram(MAX_LATENCY.toNanos(), 2);
     }
 
     @Override

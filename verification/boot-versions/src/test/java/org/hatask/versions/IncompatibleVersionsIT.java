@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** An application with incompatible versions fails at startup, and names the version to use instead of a missing class. */
 @Timeout(300)
 @Proof
-class MisfitIT {
+class IncompatibleVersionsIT {
 
     private static final String STARTER = "ha-spring-boot\\d?-.*|ha-spring-boot\\d";
     private static final String SPRING_CLOUD = "spring-cloud-.*";

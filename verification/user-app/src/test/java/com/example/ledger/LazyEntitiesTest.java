@@ -40,7 +40,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** A task receives the same lazily loaded Hibernate entities, whether the caller is on the same node (the master) or on another. */
 @Timeout(180)
-class EntitiesTravelTest {
+class LazyEntitiesTest {
 
     private static final List<ConfigurableApplicationContext> NODES = new ArrayList<>();
     private static final AtomicInteger VISITS = new AtomicInteger();
@@ -165,7 +165,7 @@ class EntitiesTravelTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void whatIsLoadedLateIsLoadedForTheCall(int caller) {
+    void lazyAssociationsAreLoadedForTheCall(int caller) {
         assertThat(NODES.get(0).getBean(HaCluster.class).isMaster()).isTrue();
 
         assertThat(register(caller)
@@ -181,7 +181,7 @@ class EntitiesTravelTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void whatCannotBeLoadedAnyMoreEndsTheCallBeforeItBegins(int caller) {
+    void aDetachedLazyArgumentFailsTheCallBeforeItStarts(int caller) {
         Owner detached = register(caller).inSession(entities -> entities.find(Owner.class, "Ann"));
         int before = VISITS.get();
 
@@ -193,7 +193,7 @@ class EntitiesTravelTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aResultThatCannotBeLoadedAnyMoreIsNotMadeAgain(int caller) {
+    void aDetachedLazyResultIsNotRetried(int caller) {
         int before = VISITS.get();
 
         assertThatThrownBy(() -> vet(caller).find("Ann"))

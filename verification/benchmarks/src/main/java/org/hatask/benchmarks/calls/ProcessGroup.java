@@ -12,24 +12,24 @@ import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.FreePorts;
 
 /** The processes of one contender: the servers and one caller. The contender's ZooKeeper server runs in this process. */
-final class Team implements AutoCloseable {
+final class ProcessGroup implements AutoCloseable {
 
     static final int SERVERS = 3;
 
     private static final int WARM_UP_CALLERS = 64;
     private static final int WARM_UP_MILLIS = 500;
-    private static final Duration LOOK = Duration.ofMillis(100);
-    private static final int MAX_LOOKS = 100;
+    private static final Duration CPU_SAMPLE_INTERVAL = Duration.ofMillis(100);
+    private static final int MAX_CPU_SAMPLES = 100;
 
     private final Contenders contender;
-    private final List<Child> children = new ArrayList<>();
+    private final List<ChildProcess> children = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
     private final TestingServer zooKeeper = TestZooKeeper.start(Benchmarks.ZOOKEEPER_TICK_MILLIS);
     private final List<String> javaOptions;
-    private int left = SERVERS;
+    private int remainingServers = SERVERS;
 
     /** @param javaOptions added to the contender's own options in all processes */
-    Team(Contenders contender, List<String> javaOptions) throws Exception {
+    ProcessGroup(Contenders contender, List<String> javaOptions) throws Exception {
         this.contender = contender;
         this.javaOptions = javaOptions;
         for (int i = 0; i <= SERVERS; i++) {
@@ -49,30 +49,30 @@ final class Team implements AutoCloseable {
     }
 
     private void start(int more) throws IOException {
-        List<Child> started = new ArrayList<>();
+        List<ChildProcess> started = new ArrayList<>();
         for (int i = 0; i < more; i++) {
-            Child child = process(children.size());
+            ChildProcess child = process(children.size());
             children.add(child);
             started.add(child);
         }
-        for (Child child : started) {
-            child.await();
+        for (ChildProcess child : started) {
+            child.awaitReady();
         }
     }
 
-    private Child process(int index) throws IOException {
-        return Child.start(contender, new Place(index, ports, zooKeeper.getPort()), javaOptions);
+    private ChildProcess process(int index) throws IOException {
+        return ChildProcess.start(contender, new ProcessPosition(index, ports, zooKeeper.getPort()), javaOptions);
     }
 
-    Child server(int index) {
+    ChildProcess server(int index) {
         return children.get(index);
     }
 
     /** Starts a new process to replace one that has exited. */
     void replace(int index) throws IOException {
-        Child child = process(index);
+        ChildProcess child = process(index);
         children.set(index, child);
-        child.await();
+        child.awaitReady();
     }
 
     /** The CPU time of the caller and of all servers. */
@@ -84,7 +84,8 @@ final class Team implements AutoCloseable {
     }
 
     Cpu cpu() {
-        Duration servers = children.subList(0, SERVERS).stream().map(Child::cpu).reduce(Duration.ZERO, Duration::plus);
+        Duration servers =
+                children.subList(0, SERVERS).stream().map(ChildProcess::cpu).reduce(Duration.ZERO, Duration::plus);
         return new Cpu(caller().cpu(), servers);
     }
 
@@ -95,46 +96,46 @@ final class Team implements AutoCloseable {
         double perSecond = 0;
         while (calls < enoughCalls && System.nanoTime() - start < enoughSeconds * 1_000_000_000L) {
             for (int each : bytes) {
-                Load.Measured last = load(WARM_UP_CALLERS, each, WARM_UP_MILLIS);
+                LoadGenerator.Measurement last = load(WARM_UP_CALLERS, each, WARM_UP_MILLIS);
                 calls += last.calls();
                 perSecond = last.perSecond();
             }
-            settle();
+            awaitCompilersIdle();
         }
         System.out.printf(Locale.ROOT, "%s warmed up by %d calls, now %.0f/s%n", contender.title(), calls, perSecond);
     }
 
     /** Waits until the JIT compilers are idle. Under load, the compilation would take minutes on two cores. */
-    void settle() throws InterruptedException {
-        for (int i = 0; i < MAX_LOOKS; i++) {
+    void awaitCompilersIdle() throws InterruptedException {
+        for (int i = 0; i < MAX_CPU_SAMPLES; i++) {
             Cpu before = cpu();
-            Thread.sleep(LOOK.toMillis());
+            Thread.sleep(CPU_SAMPLE_INTERVAL.toMillis());
             Cpu used = cpu().minus(before);
-            if (used.caller().plus(used.servers()).compareTo(LOOK.dividedBy(2)) < 0) {
+            if (used.caller().plus(used.servers()).compareTo(CPU_SAMPLE_INTERVAL.dividedBy(2)) < 0) {
                 return;
             }
         }
     }
 
-    Load.Measured load(int callers, int bytes, int millis) throws IOException {
-        return Load.Measured.parse(caller().ask("run " + callers + " " + bytes + " " + millis));
+    LoadGenerator.Measurement load(int callers, int bytes, int millis) throws IOException {
+        return LoadGenerator.Measurement.parse(caller().request("run " + callers + " " + bytes + " " + millis));
     }
 
-    Child caller() {
+    ChildProcess caller() {
         return children.get(SERVERS);
     }
 
     /** Kills the last remaining server, which has no special role for the others. */
     void killServer() {
-        left--;
-        children.get(left).kill();
+        remainingServers--;
+        children.get(remainingServers).kill();
     }
 
     @Override
     public void close() throws Exception {
-        List<Child> lastFirst = new ArrayList<>(children);
+        List<ChildProcess> lastFirst = new ArrayList<>(children);
         Collections.reverse(lastFirst);
-        for (Child child : lastFirst) {
+        for (ChildProcess child : lastFirst) {
             child.close();
         }
         zooKeeper.close();

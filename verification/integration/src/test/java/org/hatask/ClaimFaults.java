@@ -7,9 +7,9 @@ import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 
 /** Injects faults into the claim requests of a node that polls for durable tasks. */
-final class Claiming {
+final class ClaimFaults {
 
-    private Claiming() {}
+    private ClaimFaults() {}
 
     /** Sets the network state for claims and waits for the next claim. A claim already in progress could still get a new task. */
     static void set(FlakyStore store, NetworkState line) {

@@ -10,4 +10,4 @@ import java.util.Map;
  * @param files the number of open file descriptors, including sockets
  * @param instances the number of live objects by class name
  */
-public record Reading(long heapBytes, long threads, long files, Map<String, Long> instances) {}
+public record ResourceUsage(long heapBytes, long threads, long files, Map<String, Long> instances) {}

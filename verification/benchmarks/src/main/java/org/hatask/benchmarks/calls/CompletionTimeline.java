@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Counts the completed calls per millisecond. Thread-safe. */
-final class Timeline {
+final class CompletionTimeline {
 
     private final long startNanos;
     private final AtomicIntegerArray ended;
@@ -13,11 +13,11 @@ final class Timeline {
     private final AtomicLong slowestNanos;
 
     /** @param startNanos from {@code System.nanoTime}, which on Linux is comparable between the processes of one machine */
-    Timeline(long startNanos, int millis) {
+    CompletionTimeline(long startNanos, int millis) {
         this(startNanos, new AtomicIntegerArray(millis), 0, 0);
     }
 
-    private Timeline(long startNanos, AtomicIntegerArray ended, long failed, long slowestNanos) {
+    private CompletionTimeline(long startNanos, AtomicIntegerArray ended, long failed, long slowestNanos) {
         this.startNanos = startNanos;
         this.ended = ended;
         this.failed = new AtomicLong(failed);
@@ -60,7 +60,7 @@ final class Timeline {
     }
 
     /** Returns the calls per millisecond during the last second. */
-    double atTheEnd() {
+    double finalRate() {
         return average(ended.length() - 1000, 1000);
     }
 
@@ -93,11 +93,11 @@ final class Timeline {
         return startNanos + " " + failed + " " + slowestNanos + " " + counts;
     }
 
-    static Timeline parse(String text) {
+    static CompletionTimeline parse(String text) {
         String[] parts = text.split(" ");
         int[] counts =
                 Arrays.stream(parts[3].split(",")).mapToInt(Integer::parseInt).toArray();
-        return new Timeline(
+        return new CompletionTimeline(
                 Long.parseLong(parts[0]),
                 new AtomicIntegerArray(counts),
                 Long.parseLong(parts[1]),

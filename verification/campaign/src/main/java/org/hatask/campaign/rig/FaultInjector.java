@@ -21,9 +21,9 @@ import org.hatask.support.process.JavaProcess;
  * Injects faults and reverts each fault after its duration. A single thread owns the state and performs all injections, so one
  * injection is complete before the next starts.
  */
-public final class Injector implements AutoCloseable {
+public final class FaultInjector implements AutoCloseable {
 
-    private final Cluster cluster;
+    private final CampaignCluster cluster;
     private final Network network;
     private final Timeline timeline;
     private final Map<Kind, Integer> injected = new EnumMap<>(Kind.class);
@@ -39,11 +39,11 @@ public final class Injector implements AutoCloseable {
     /** Either the action that reverts an injected fault, or the reason why the fault was skipped. */
     private sealed interface Result {}
 
-    private record Injected(String what, Runnable undo) implements Result {}
+    private record Injected(String description, Runnable undo) implements Result {}
 
-    private record Skipped(String why) implements Result {}
+    private record Skipped(String reason) implements Result {}
 
-    public Injector(Cluster cluster, Timeline timeline) {
+    public FaultInjector(CampaignCluster cluster, Timeline timeline) {
         this.cluster = cluster;
         this.network = cluster.network();
         this.timeline = timeline;
@@ -53,7 +53,7 @@ public final class Injector implements AutoCloseable {
     public void run(List<Fault> faults, Duration length) {
         long start = System.nanoTime();
         for (Fault fault : faults) {
-            at(start, fault.at(), () -> inject(fault));
+            schedule(start, fault.at(), () -> inject(fault));
         }
         Polling.pause(length);
         Polling.until(Duration.ofSeconds(60), () -> thread.getQueue().isEmpty() && thread.getActiveCount() == 0);
@@ -72,7 +72,7 @@ public final class Injector implements AutoCloseable {
         return List.copyOf(refusals);
     }
 
-    private void at(long start, Duration after, Runnable work) {
+    private void schedule(long start, Duration after, Runnable work) {
         long in = start + after.toNanos() - System.nanoTime();
         thread.schedule(
                 () -> {
@@ -95,14 +95,14 @@ public final class Injector implements AutoCloseable {
         Result result = apply(fault, node);
         if (result instanceof Skipped skip) {
             skipped.merge(fault.kind(), 1, Integer::sum);
-            timeline.add("skipped " + fault.kind() + " of " + node + ": " + skip.why());
+            timeline.add("skipped " + fault.kind() + " of " + node + ": " + skip.reason());
         } else if (result instanceof Injected done) {
             injected.merge(fault.kind(), 1, Integer::sum);
-            timeline.add(
-                    fault.kind() + " " + done.what() + " for " + fault.length().toMillis() + " ms");
-            at(System.nanoTime(), fault.length(), () -> {
+            timeline.add(fault.kind() + " " + done.description() + " for "
+                    + fault.length().toMillis() + " ms");
+            schedule(System.nanoTime(), fault.length(), () -> {
                 done.undo().run();
-                timeline.add("end of " + fault.kind() + " " + done.what());
+                timeline.add("end of " + fault.kind() + " " + done.description());
             });
         }
     }
@@ -122,15 +122,15 @@ public final class Injector implements AutoCloseable {
             case CUT_ONE_WAY -> cut(node + " -> " + other, List.of(network.flow(node, other)));
             case SLOW ->
                 slow(node + " <> " + other, network.between(node, other).toList(), fault.amount());
-            case ZOOKEEPER_SLOW -> slow(node + " <> ZooKeeper", toZooKeeper(node), fault.amount());
-            case ZOOKEEPER_CUT -> cut(node + " <> ZooKeeper", toZooKeeper(node));
+            case ZOOKEEPER_SLOW -> slow(node + " <> ZooKeeper", flowsToZooKeeper(node), fault.amount());
+            case ZOOKEEPER_CUT -> cut(node + " <> ZooKeeper", flowsToZooKeeper(node));
             case ZOOKEEPER_CUT_ONE_WAY ->
                 cut(
                         node + " -> ZooKeeper",
-                        cluster.zooKeepersBeyond(node).stream()
+                        cluster.remoteZooKeepers(node).stream()
                                 .map(z -> network.flow(node, z))
                                 .toList());
-            case ZOOKEEPER_MINORITY -> minority(node);
+            case ZOOKEEPER_MINORITY -> isolateWithMinority(node);
             case ZOOKEEPER_KILL -> killServers(List.of(server));
             case ZOOKEEPER_RESTART -> killServers(cluster.zooKeepers());
             case REJECT -> reject(node);
@@ -140,11 +140,11 @@ public final class Injector implements AutoCloseable {
     }
 
     private Result stop(String node, Consumer<JavaProcess> how) {
-        JavaProcess child = cluster.child(node);
+        JavaProcess child = cluster.process(node);
         if (!child.isAlive() || down.contains(node)) {
             return new Skipped("the node is down");
         }
-        if (othersUp(node) < leastUp()) {
+        if (countOthersUp(node) < minNodesUp()) {
             return new Skipped("too few other nodes are up");
         }
         how.accept(child);
@@ -162,20 +162,20 @@ public final class Injector implements AutoCloseable {
     }
 
     /** Returns how many nodes must stay up. With fewer, the campaign would test a single node, or a quorum without a majority. */
-    private int leastUp() {
+    private int minNodesUp() {
         int nodes = cluster.nodes().size();
         return cluster.setup().ensemble() == Ensemble.EMBEDDED ? nodes / 2 + 1 : Math.min(2, nodes - 1);
     }
 
     /** Counts the other nodes that respond. A node that is still starting cannot take over, and starts are slow on a busy machine. */
-    private long othersUp(String node) {
+    private long countOthersUp(String node) {
         return cluster.nodes().stream()
-                .filter(other -> !other.equals(node) && cluster.answers(other))
+                .filter(other -> !other.equals(node) && cluster.responds(other))
                 .count();
     }
 
     private Result pause(String node) {
-        JavaProcess child = cluster.child(node);
+        JavaProcess child = cluster.process(node);
         if (!child.isRunning()) {
             return new Skipped("the node is paused or down");
         }
@@ -184,7 +184,7 @@ public final class Injector implements AutoCloseable {
     }
 
     private Result clock(String node, int seconds) {
-        Clock clock = cluster.clock(node);
+        ShiftedClock clock = cluster.clock(node);
         if (!clock.canShift()) {
             return new Skipped("shifting the clock needs a C compiler");
         }
@@ -192,33 +192,34 @@ public final class Injector implements AutoCloseable {
         return new Injected(node + " by " + seconds + " s", () -> clock.shift(0));
     }
 
-    private List<Flow> toZooKeeper(String node) {
-        return cluster.zooKeepersBeyond(node).stream()
+    private List<Flow> flowsToZooKeeper(String node) {
+        return cluster.remoteZooKeepers(node).stream()
                 .flatMap(server -> network.between(node, server))
                 .toList();
     }
 
-    private static Result cut(String what, List<Flow> flows) {
+    private static Result cut(String description, List<Flow> flows) {
         flows.forEach(Flow::cut);
-        return new Injected(what, () -> flows.forEach(Flow::heal));
+        return new Injected(description, () -> flows.forEach(Flow::heal));
     }
 
-    private static Result slow(String what, List<Flow> flows, int millis) {
+    private static Result slow(String description, List<Flow> flows, int millis) {
         // Combine a short delay with high packet loss, and a long delay with low packet loss.
         double loss = millis < 100 ? 0.25 : 0.05;
-        flows.forEach(flow -> flow.slow(Duration.ofMillis(millis), loss));
+        flows.forEach(flow -> flow.slowDown(Duration.ofMillis(millis), loss));
         return new Injected(
-                what + " by " + millis + " ms and " + Math.round(loss * 100) + " %", () -> flows.forEach(Flow::fast));
+                description + " by " + millis + " ms and " + Math.round(loss * 100) + " %",
+                () -> flows.forEach(Flow::endSlowdown));
     }
 
     /** Cuts off the node and its current ZooKeeper server from the other servers. */
-    private Result minority(String node) {
+    private Result isolateWithMinority(String node) {
         Optional<String> connected = cluster.zooKeeperOf(node);
         if (connected.isEmpty()) {
             return new Skipped("the node has no connection to ZooKeeper");
         }
         String server = connected.get();
-        List<Flow> flows = cluster.zooKeepersBeyond(server).stream()
+        List<Flow> flows = cluster.remoteZooKeepers(server).stream()
                 .flatMap(other -> Stream.concat(network.between(server, other), network.between(node, other)))
                 .toList();
         return cut(node + " with " + server, flows);
@@ -237,15 +238,15 @@ public final class Injector implements AutoCloseable {
     }
 
     private Result reject(String node) {
-        List<ProxiedRoute> lines = network.linesTo(node, cluster.nodes()).toList();
-        return new Injected("by " + node, refuse(lines));
+        List<ProxiedRoute> routes = network.routesTo(node, cluster.nodes()).toList();
+        return new Injected("by " + node, refuse(routes));
     }
 
     private Result falseCrash(String node) {
-        List<ProxiedRoute> lines = network.linesTo(node, cluster.nodes()).toList();
-        List<Flow> flows = toZooKeeper(node);
+        List<ProxiedRoute> routes = network.routesTo(node, cluster.nodes()).toList();
+        List<Flow> flows = flowsToZooKeeper(node);
         flows.forEach(Flow::cut);
-        Runnable admission = refuse(lines);
+        Runnable admission = refuse(routes);
         return new Injected("of " + node, () -> {
             admission.run();
             flows.forEach(Flow::heal);
@@ -253,11 +254,11 @@ public final class Injector implements AutoCloseable {
     }
 
     /** Makes the routes refuse connections, and returns the action that reverts this. */
-    private Runnable refuse(List<ProxiedRoute> lines) {
+    private Runnable refuse(List<ProxiedRoute> routes) {
         long from = System.nanoTime();
-        lines.forEach(ProxiedRoute::reject);
+        routes.forEach(ProxiedRoute::reject);
         return () -> {
-            lines.forEach(ProxiedRoute::admit);
+            routes.forEach(ProxiedRoute::admit);
             refusals.add(new History.Refusal(from, System.nanoTime()));
         };
     }
@@ -265,14 +266,14 @@ public final class Injector implements AutoCloseable {
     /** Promotes a running node that is not the master. The command goes to a running worker, which may be the same node. */
     private Result promote(String preferred) {
         String master = cluster.master().orElse("nobody");
-        List<String> well = cluster.nodes().stream()
-                .filter(node -> !node.equals(master) && cluster.child(node).isRunning())
+        List<String> running = cluster.nodes().stream()
+                .filter(node -> !node.equals(master) && cluster.process(node).isRunning())
                 .toList();
-        if (well.isEmpty()) {
+        if (running.isEmpty()) {
             return new Skipped("no other node is running");
         }
-        String promoted = well.contains(preferred) ? preferred : well.get(0);
-        String via = well.get(well.size() - 1);
+        String promoted = running.contains(preferred) ? preferred : running.get(0);
+        String via = running.get(running.size() - 1);
         return cluster.promote(via, promoted)
                 ? new Injected(promoted + " at " + via, () -> {})
                 : new Skipped(via + " refused to promote " + promoted + ", or did not respond");

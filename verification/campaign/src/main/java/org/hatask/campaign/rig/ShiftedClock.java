@@ -12,12 +12,12 @@ import java.util.Optional;
  * Shifts the wall clock of one process with a small preloaded library, which needs a C compiler. The monotonic clock is not
  * shifted, because that clock never jumps on Linux.
  */
-final class Clock {
+final class ShiftedClock {
 
     private final Optional<Path> library;
     private final Path file;
 
-    Clock(Optional<Path> library, Path file) {
+    ShiftedClock(Optional<Path> library, Path file) {
         this.library = library;
         this.file = file;
         shift(0);
@@ -27,7 +27,7 @@ final class Clock {
     static Optional<Path> library(Path directory) throws IOException {
         Path source = directory.resolve("shifted-clock.c");
         Path library = directory.resolve("shifted-clock.so");
-        try (InputStream code = Clock.class.getResourceAsStream("/campaign/shifted-clock.c")) {
+        try (InputStream code = ShiftedClock.class.getResourceAsStream("/campaign/shifted-clock.c")) {
             Files.copy(code, source);
         }
         try {

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.hatask.campaign.rig.Fault.Kind;
 
 /** Generates the faults in chronological order. The same seed, length, setup and profile produce the same schedule. */
-public final class Schedule {
+public final class FaultSchedule {
 
     private static final int ZOOKEEPER_SERVERS = 3;
 
@@ -20,7 +20,7 @@ public final class Schedule {
         PAUSES
     }
 
-    private Schedule() {}
+    private FaultSchedule() {}
 
     public static List<Fault> of(long seed, Duration length, Setup setup, Profile profile) {
         Random random = new Random(seed);
@@ -34,16 +34,17 @@ public final class Schedule {
             if (at.compareTo(length) >= 0) {
                 return List.copyOf(faults);
             }
-            faults.add(profile == Profile.ALL ? any(random, at, nodes, servers, kinds) : pause(random, at, nodes));
+            faults.add(
+                    profile == Profile.ALL ? randomFault(random, at, nodes, servers, kinds) : pause(random, at, nodes));
         }
     }
 
-    private static Fault any(Random random, Duration at, int nodes, int servers, Set<Kind> kinds) {
+    private static Fault randomFault(Random random, Duration at, int nodes, int servers, Set<Kind> kinds) {
         Kind kind = kind(random, kinds);
         boolean ofZooKeeper = kind == Kind.ZOOKEEPER_KILL || kind == Kind.ZOOKEEPER_RESTART;
         int target = 1 + random.nextInt(ofZooKeeper ? servers : nodes);
         int other = 1 + (target - 1 + random.nextInt(1, nodes)) % nodes;
-        Duration length = Duration.ofMillis(random.nextInt(kind.leastSeconds * 1000 + 300, kind.mostSeconds * 1000));
+        Duration length = Duration.ofMillis(random.nextInt(kind.minSeconds * 1000 + 300, kind.maxSeconds * 1000));
         int amount = kind == Kind.CLOCK ? random.nextInt(-120, 121) : random.nextInt(20, 400);
         return new Fault(at, kind, length, !ofZooKeeper && random.nextInt(100) < 55, target, other, amount);
     }
@@ -65,10 +66,10 @@ public final class Schedule {
         for (Kind kind : kinds) {
             sum += kind.weight;
         }
-        int dice = random.nextInt(sum);
+        int roll = random.nextInt(sum);
         for (Kind kind : kinds) {
-            dice -= kind.weight;
-            if (dice < 0) {
+            roll -= kind.weight;
+            if (roll < 0) {
                 return kind;
             }
         }

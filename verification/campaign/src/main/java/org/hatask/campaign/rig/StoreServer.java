@@ -3,7 +3,7 @@ package org.hatask.campaign.rig;
 import org.hatask.support.process.JavaProcess;
 
 /** A coordination server that runs in separate processes, so that the campaign can kill the server. */
-interface Server extends AutoCloseable {
+interface StoreServer extends AutoCloseable {
 
     /** Starts the server unless it is running. May return before the server accepts connections. */
     void start();
@@ -16,8 +16,8 @@ interface Server extends AutoCloseable {
     @Override
     void close();
 
-    static Server of(JavaProcess process) {
-        return new Server() {
+    static StoreServer of(JavaProcess process) {
+        return new StoreServer() {
             @Override
             public synchronized void start() {
                 if (!process.isAlive()) {

@@ -8,7 +8,7 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 
 /** The base class of the compiled documentation samples. Provides the application types and fields that the samples refer to. */
 @SuppressWarnings("unused")
-public abstract class Surroundings {
+public abstract class SampleContext {
 
     public record Contract(String id) {}
 

@@ -3,7 +3,7 @@ package org.hatask.benchmarks.durable;
 import java.util.List;
 
 /** A library that stores and executes tasks. A new instance is started and has no tasks. */
-interface Contender extends AutoCloseable {
+interface DurableContender extends AutoCloseable {
 
     /** Suspends execution until {@link #resume} is called. */
     void pause();

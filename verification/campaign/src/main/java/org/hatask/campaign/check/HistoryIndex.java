@@ -12,25 +12,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Indexes a history for the queries of the rules. */
-final class Index {
+final class HistoryIndex {
 
     final History history;
-    final Map<String, String> taskOf = new HashMap<>();
-    final Map<String, String> resultOf = new HashMap<>();
-    final Map<String, Integer> startsOf = new HashMap<>();
-    final Map<String, List<Freeze>> freezesOf;
+    final Map<String, String> taskByCall = new HashMap<>();
+    final Map<String, String> resultByCall = new HashMap<>();
+    final Map<String, Integer> startsByCall = new HashMap<>();
+    final Map<String, List<Freeze>> freezesByProcess;
 
     /** By epoch, the time of the first successful mastership check. */
-    final NavigableMap<Long, Long> firstAct = new TreeMap<>();
+    final NavigableMap<Long, Long> firstActionByEpoch = new TreeMap<>();
 
     /** The epochs that started because the previous master's process appeared to be dead. */
     final Set<Long> crashTakeovers = new HashSet<>();
 
-    Index(History history) {
+    HistoryIndex(History history) {
         this.history = history;
-        this.freezesOf = history.processes().stream().collect(Collectors.toMap(ProcessLog::name, ProcessLog::freezes));
+        this.freezesByProcess =
+                history.processes().stream().collect(Collectors.toMap(ProcessLog::name, ProcessLog::freezes));
         history.processes().forEach(process -> process.events().forEach(this::add));
-        firstAct.forEach((epoch, nanos) -> {
+        firstActionByEpoch.forEach((epoch, nanos) -> {
             if (history.refusals().stream()
                     .anyMatch(refusal -> refusal.from() <= nanos
                             && nanos - refusal.to() <= history.sessionTimeout().toNanos())) {
@@ -41,10 +42,10 @@ final class Index {
 
     private void add(Event event) {
         switch (event.kind()) {
-            case "call" -> taskOf.put(event.id(), event.fields().get(1));
-            case "return" -> resultOf.put(event.id(), event.fields().get(1));
-            case "run", "begin" -> startsOf.merge(event.id(), 1, Integer::sum);
-            case "checked" -> firstAct.merge(event.epoch(), event.nanos(), Math::min);
+            case "call" -> taskByCall.put(event.id(), event.fields().get(1));
+            case "return" -> resultByCall.put(event.id(), event.fields().get(1));
+            case "run", "begin" -> startsByCall.merge(event.id(), 1, Integer::sum);
+            case "checked" -> firstActionByEpoch.merge(event.epoch(), event.nanos(), Math::min);
             case "elected" -> {
                 if (isCrashTakeover(event.fields().get(2))) {
                     crashTakeovers.add(Long.parseLong(event.id()));
@@ -65,12 +66,12 @@ final class Index {
     }
 
     String task(String id) {
-        return taskOf.getOrDefault(id, "?");
+        return taskByCall.getOrDefault(id, "?");
     }
 
     /** Returns the time of the first action in any newer epoch, or {@link Long#MAX_VALUE} if there is none. */
-    long newerSince(long epoch) {
-        return firstAct.tailMap(epoch, false).values().stream()
+    long firstActionOfNewerEpoch(long epoch) {
+        return firstActionByEpoch.tailMap(epoch, false).values().stream()
                 .mapToLong(Long::longValue)
                 .min()
                 .orElse(Long.MAX_VALUE);
@@ -78,15 +79,15 @@ final class Index {
 
     /** Returns whether every newer master acting at this time followed a crash takeover and started at most a session timeout ago. */
     boolean isFalseCrash(long epoch, long nanos) {
-        return firstAct.tailMap(epoch, false).entrySet().stream()
+        return firstActionByEpoch.tailMap(epoch, false).entrySet().stream()
                 .filter(newer -> newer.getValue() <= nanos)
                 .allMatch(newer -> crashTakeovers.stream().anyMatch(e -> e > epoch && e <= newer.getKey())
                         && nanos - newer.getValue() <= history.sessionTimeout().toNanos());
     }
 
     /** Returns the time since the end of the process's last freeze, or {@link Long#MAX_VALUE} if there was none. */
-    long awakeFor(String process, long nanos) {
-        return freezesOf.getOrDefault(process, List.of()).stream()
+    long nanosSinceLastFreeze(String process, long nanos) {
+        return freezesByProcess.getOrDefault(process, List.of()).stream()
                 .filter(freeze -> freeze.to() <= nanos + Duration.ofMillis(1).toNanos())
                 .mapToLong(freeze -> Math.max(0, nanos - freeze.to()))
                 .min()
@@ -95,14 +96,14 @@ final class Index {
 
     /** Returns how long the process was frozen during the given interval. */
     long frozenBetween(String process, long from, long to) {
-        return freezesOf.getOrDefault(process, List.of()).stream()
+        return freezesByProcess.getOrDefault(process, List.of()).stream()
                 .mapToLong(freeze -> Math.max(0, Math.min(to, freeze.to()) - Math.max(from, freeze.from())))
                 .sum();
     }
 
     /** Returns whether the process was frozen at the given time or shortly afterwards. */
     boolean frozeAfter(String process, long nanos) {
-        return freezesOf.getOrDefault(process, List.of()).stream()
+        return freezesByProcess.getOrDefault(process, List.of()).stream()
                 .anyMatch(freeze -> freeze.to() > nanos
                         && freeze.from() - nanos <= Duration.ofMillis(200).toNanos());
     }

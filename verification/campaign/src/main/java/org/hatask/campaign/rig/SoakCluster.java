@@ -21,12 +21,12 @@ import org.hatask.support.process.JavaProcess;
  * The cluster of the soak test. Consists of a ZooKeeper server, several steady nodes, one node that is restarted continually,
  * and one JVM that starts and stops nodes in-process. Each is a separate process on the loopback interface.
  */
-public final class ChurnedCluster implements AutoCloseable {
+public final class SoakCluster implements AutoCloseable {
 
     /** The name of the JVM that starts and stops nodes in-process. */
     public static final String RESTARTING = "restarting";
 
-    private static final Duration TO_START = Duration.ofSeconds(180);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(180);
 
     private final Path directory;
     private final List<String> steady;
@@ -35,9 +35,9 @@ public final class ChurnedCluster implements AutoCloseable {
     private final int zooKeeperPort = FreePorts.one();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, JavaProcess> children = new HashMap<>();
-    private final Churn churn;
+    private final NodeRestarter restarter;
 
-    public ChurnedCluster(Path directory, int steady, long seed, Election election) {
+    public SoakCluster(Path directory, int steady, long seed, Election election) {
         this.directory = directory.toAbsolutePath();
         this.steady = IntStream.rangeClosed(1, steady).mapToObj(i -> "n" + i).toList();
         this.election = election;
@@ -56,14 +56,14 @@ public final class ChurnedCluster implements AutoCloseable {
             children.put(name, node(name, "SoakNode", nodePorts.get(name), List.of("--ha.node.id=" + name)));
         });
         children.put(RESTARTING, node("r1", "RestartingNode", 0, List.of()));
-        this.churn = new Churn(children.get("k1"), () -> answers("k1"), seed);
+        this.restarter = new NodeRestarter(children.get("k1"), () -> responds("k1"), seed);
     }
 
     private JavaProcess node(String name, String mainClass, int port, List<String> more) {
         List<String> args = new ArrayList<>(List.of(
                 "--server.port=" + port,
                 "--ha.node.host=127.0.0.1",
-                "--ha.security.key=" + Cluster.KEY,
+                "--ha.security.key=" + CampaignCluster.KEY,
                 "--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeperPort,
                 "--soak.restarts=" + directory.resolve("restarts")));
         args.addAll(election.arguments());
@@ -79,25 +79,25 @@ public final class ChurnedCluster implements AutoCloseable {
     public void start() {
         children.get("z1").start();
         steady.forEach(name -> children.get(name).start());
-        require("the steady nodes", () -> steady.stream().allMatch(this::answers));
+        await("the steady nodes", () -> steady.stream().allMatch(this::responds));
         children.get(RESTARTING).start();
-        churn.start();
-        require("the first restarts", () -> churn.ends() > 0 && restartsWithin() > 0);
+        restarter.start();
+        await("the first restarts", () -> restarter.restarts() > 0 && inProcessRestarts() > 0);
     }
 
-    private void require(String what, BooleanSupplier works) {
-        if (!Polling.until(TO_START, works)) {
-            throw new IllegalStateException(
-                    what + ": timed out after waiting " + TO_START.toSeconds() + "s; see the logs in " + directory);
+    private void await(String description, BooleanSupplier works) {
+        if (!Polling.until(START_TIMEOUT, works)) {
+            throw new IllegalStateException(description + ": timed out after waiting " + START_TIMEOUT.toSeconds()
+                    + "s; see the logs in " + directory);
         }
     }
 
-    private boolean answers(String node) {
+    private boolean responds(String node) {
         return http.get(nodePorts.get(node), "/actuator/ha/node").isPresent();
     }
 
     /** Returns the processes whose resource usage must not grow: the steady nodes and the JVM that restarts nodes in-process. */
-    public List<String> measured() {
+    public List<String> measuredProcesses() {
         List<String> names = new ArrayList<>(steady);
         names.add(RESTARTING);
         return names;
@@ -108,33 +108,33 @@ public final class ChurnedCluster implements AutoCloseable {
     }
 
     /** Measures a process after a full garbage collection. The JVM that restarts nodes is measured while no node is running. */
-    public Reading read(String process) {
+    public ResourceUsage read(String process) {
         return process.equals(RESTARTING) ? readBetweenNodes() : probe(process);
     }
 
-    private Reading readBetweenNodes() {
+    private ResourceUsage readBetweenNodes() {
         Path hold = directory.resolve("hold");
         Path held = directory.resolve("held");
         try {
             Files.createFile(hold);
-            require("the pause between two nodes", () -> Files.exists(held));
-            Reading reading = probe(RESTARTING);
+            await("the pause between two nodes", () -> Files.exists(held));
+            ResourceUsage reading = probe(RESTARTING);
             Files.delete(hold);
-            require("the next node", () -> !Files.exists(held));
+            await("the next node", () -> !Files.exists(held));
             return reading;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Reading probe(String process) {
-        return Probe.jvm(children.get(process))
+    private ResourceUsage probe(String process) {
+        return ResourceProbe.jvm(children.get(process))
                 .orElseThrow(() -> new IllegalStateException(
                         process + " has exited; see " + children.get(process).logFile()));
     }
 
     public Map<String, Long> readZooKeeper() {
-        return Probe.zooKeeper(zooKeeperPort);
+        return ResourceProbe.zooKeeper(zooKeeperPort);
     }
 
     /** Returns a steady node's cluster report, or empty if the node does not respond. */
@@ -144,11 +144,11 @@ public final class ChurnedCluster implements AutoCloseable {
 
     /** Returns the number of nodes that started successfully and were then killed or stopped. */
     public long restarts() {
-        return churn.ends() + restartsWithin();
+        return restarter.restarts() + inProcessRestarts();
     }
 
     /** Returns the number of in-process restarts. */
-    private long restartsWithin() {
+    private long inProcessRestarts() {
         Path file = directory.resolve("restarts");
         try (Stream<String> lines = Files.exists(file) ? Files.lines(file) : Stream.empty()) {
             return lines.count();
@@ -159,12 +159,12 @@ public final class ChurnedCluster implements AutoCloseable {
 
     /** Returns the number of restarts that used {@code kill -9}. */
     public long kills() {
-        return churn.kills();
+        return restarter.kills();
     }
 
     @Override
     public void close() {
-        churn.close();
+        restarter.close();
         children.values().forEach(JavaProcess::close);
     }
 }

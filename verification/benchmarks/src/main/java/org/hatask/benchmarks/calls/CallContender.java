@@ -1,36 +1,36 @@
 package org.hatask.benchmarks.calls;
 
 /** A library or technique that executes a method on several remote processes in turn. */
-interface Contender {
+interface CallContender {
 
     /** Starts the server side in this process. The server runs until it is closed. */
-    AutoCloseable serve(Place place) throws Exception;
+    AutoCloseable startServer(ProcessPosition position) throws Exception;
 
     /** Starts the calling side in this process. All servers must be running. */
-    Caller call(Place place) throws Exception;
+    Caller startCaller(ProcessPosition position) throws Exception;
 
     /** The calling side. Thread-safe. */
     interface Caller extends AutoCloseable {
         String work(String text, int number) throws Exception;
 
         /** Makes a long call. A contender that can isolate long calls overrides this method to use a separate task or executor. */
-        default String rest(int millis) throws Exception {
+        default String longCall(int millis) throws Exception {
             return work("", -millis);
         }
 
-        /** Calls the master and returns the index of the master's {@link Place}. */
+        /** Calls the master and returns the index of the master's {@link ProcessPosition}. */
         default int master() throws Exception {
             throw new UnsupportedOperationException("This contender has no master");
         }
     }
 
     /** The method that the servers execute. A negative number makes the call sleep for that many milliseconds. */
-    static String answer(String text, int number) {
-        return number < 0 ? rest(-number) : text + number;
+    static String execute(String text, int number) {
+        return number < 0 ? sleep(-number) : text + number;
     }
 
     /** Sleeps, and returns the start time. On Linux, {@code nanoTime} is comparable between the processes of one machine. */
-    static String rest(int millis) {
+    static String sleep(int millis) {
         long began = System.nanoTime();
         try {
             Thread.sleep(millis);

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param ports one port per process
  * @param zooKeeperPort the port of the ZooKeeper server, for contenders that need one
  */
-record Place(int index, List<Integer> ports, int zooKeeperPort) {
+record ProcessPosition(int index, List<Integer> ports, int zooKeeperPort) {
 
     int port() {
         return ports.get(index);
@@ -30,10 +30,10 @@ record Place(int index, List<Integer> ports, int zooKeeperPort) {
         return index + ":" + ports.stream().map(String::valueOf).collect(Collectors.joining(",")) + ":" + zooKeeperPort;
     }
 
-    static Place parse(String text) {
+    static ProcessPosition parse(String text) {
         String[] parts = text.split(":");
         List<Integer> ports =
                 Arrays.stream(parts[1].split(",")).map(Integer::valueOf).toList();
-        return new Place(Integer.parseInt(parts[0]), ports, Integer.parseInt(parts[2]));
+        return new ProcessPosition(Integer.parseInt(parts[0]), ports, Integer.parseInt(parts[2]));
     }
 }

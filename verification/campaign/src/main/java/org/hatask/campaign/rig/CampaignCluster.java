@@ -36,30 +36,30 @@ import org.hatask.support.process.JavaProcess;
  * <p>Each node and server has its own hosts file, which resolves the name of a peer to the proxy for the route to that peer.
  * This gives each pair one route per direction and needs no privileges.
  */
-public final class Cluster implements AutoCloseable {
+public final class CampaignCluster implements AutoCloseable {
 
     /** The security key of all clusters that this process starts. */
     static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
     private static final int ZOOKEEPERS = 3;
-    private static final Duration TO_START = Duration.ofSeconds(180);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(180);
 
     private final Path directory;
     private final Setup setup;
     private final long seed;
     private final Network network;
     private final Http http = new Http();
-    private final Map<String, JavaProcess> children = new HashMap<>();
+    private final Map<String, JavaProcess> processes = new HashMap<>();
 
     /** The coordination servers by name. Empty if ZooKeeper is embedded in the nodes. */
-    private final Map<String, Server> servers = new HashMap<>();
+    private final Map<String, StoreServer> servers = new HashMap<>();
 
-    private final Map<String, Clock> clocks = new HashMap<>();
+    private final Map<String, ShiftedClock> clocks = new HashMap<>();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, int[]> serverPorts = new HashMap<>();
     private final int databasePort = FreePorts.one();
 
-    public Cluster(Path directory, Setup setup, long seed) {
+    public CampaignCluster(Path directory, Setup setup, long seed) {
         this.directory = directory.toAbsolutePath();
         this.setup = setup;
         this.seed = seed;
@@ -85,7 +85,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** Returns the coordination servers that the given node or server reaches over the network. */
-    List<String> zooKeepersBeyond(String node) {
+    List<String> remoteZooKeepers(String node) {
         return zooKeepers().stream().filter(server -> !server.equals(node)).toList();
     }
 
@@ -93,15 +93,15 @@ public final class Cluster implements AutoCloseable {
         return setup;
     }
 
-    JavaProcess child(String node) {
-        return children.get(node);
+    JavaProcess process(String node) {
+        return processes.get(node);
     }
 
-    Server server(String name) {
+    StoreServer server(String name) {
         return servers.get(name);
     }
 
-    Clock clock(String node) {
+    ShiftedClock clock(String node) {
         return clocks.get(node);
     }
 
@@ -109,24 +109,24 @@ public final class Cluster implements AutoCloseable {
     public void start() {
         try {
             Files.createDirectories(directory);
-            children.put("db", database());
+            processes.put("db", database());
             addServers();
             addNodes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        network.watchDoors();
-        child("db").start();
-        require("the database", this::createTables);
-        servers.values().forEach(Server::start);
-        nodes().forEach(name -> child(name).start());
-        require("the cluster", () -> complaints().isEmpty());
+        network.startMonitoringTargets();
+        process("db").start();
+        await("the database", this::createTables);
+        servers.values().forEach(StoreServer::start);
+        nodes().forEach(name -> process(name).start());
+        await("the cluster", () -> healthProblems().isEmpty());
     }
 
-    private void require(String what, BooleanSupplier works) {
-        if (!Polling.until(TO_START, works)) {
-            throw new IllegalStateException(what + " did not start within " + TO_START.toSeconds()
-                    + "s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + complaints()));
+    private void await(String description, BooleanSupplier works) {
+        if (!Polling.until(START_TIMEOUT, works)) {
+            throw new IllegalStateException(description + " did not start within " + START_TIMEOUT.toSeconds()
+                    + "s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + healthProblems()));
         }
     }
 
@@ -165,56 +165,56 @@ public final class Cluster implements AutoCloseable {
             Files.writeString(directory.resolve(name).resolve("myid"), Integer.toString(number(name)));
             servers.put(
                     name,
-                    Server.of(Processes.zooKeeper(
+                    StoreServer.of(Processes.zooKeeper(
                             name,
                             directory,
                             serverPorts.get(name)[0],
-                            List.of("-Djdk.net.hosts.file=" + hosts(name, zooKeepers(), 12)),
+                            List.of("-Djdk.net.hosts.file=" + writeHostsFile(name, zooKeepers(), 12)),
                             settings)));
-            for (String peer : zooKeepersBeyond(name)) {
-                lines(name, peer, 12, serverPorts.get(peer)[1], serverPorts.get(peer)[2]);
+            for (String peer : remoteZooKeepers(name)) {
+                addRoutes(name, peer, 12, serverPorts.get(peer)[1], serverPorts.get(peer)[2]);
             }
         }
     }
 
     private void addNodes() throws IOException {
-        Optional<Path> shiftedClock = Clock.library(directory);
+        Optional<Path> shiftedClock = ShiftedClock.library(directory);
         for (String node : nodes()) {
             nodePorts.put(node, FreePorts.one());
         }
         for (String node : nodes()) {
             for (String peer : nodes()) {
                 if (!peer.equals(node)) {
-                    lines(node, peer, 11, nodePorts.get(peer));
+                    addRoutes(node, peer, 11, nodePorts.get(peer));
                     if (setup.ensemble() == Ensemble.EMBEDDED) {
-                        lines(node, peer, 11, serverPorts.get(peer));
+                        addRoutes(node, peer, 11, serverPorts.get(peer));
                     }
                 }
             }
-            clocks.put(node, new Clock(shiftedClock, directory.resolve(node + ".clock")));
-            children.put(node, nodeProcess(node));
+            clocks.put(node, new ShiftedClock(shiftedClock, directory.resolve(node + ".clock")));
+            processes.put(node, nodeProcess(node));
         }
     }
 
     /** Writes a hosts file that resolves the party's own name to 127.0.0.1, and each peer to the proxy for that peer. */
-    private Path hosts(String party, List<String> all, int net) throws IOException {
+    private Path writeHostsFile(String party, List<String> all, int net) throws IOException {
         List<String> hosts = new ArrayList<>(List.of("127.0.0.1 localhost"));
         for (String peer : all) {
-            hosts.add((peer.equals(party) ? "127.0.0.1" : lineAddress(party, peer, net)) + " " + peer);
+            hosts.add((peer.equals(party) ? "127.0.0.1" : routeAddress(party, peer, net)) + " " + peer);
         }
         return Files.write(directory.resolve(party + ".hosts"), hosts);
     }
 
-    private static String lineAddress(String from, String to, int net) {
+    private static String routeAddress(String from, String to, int net) {
         return "127." + net + "." + number(from) + "." + number(to);
     }
 
-    private void lines(String from, String to, int net, int... targetPorts) {
+    private void addRoutes(String from, String to, int net, int... targetPorts) {
         for (int port : targetPorts) {
-            network.line(
+            network.addRoute(
                     from,
                     to,
-                    new InetSocketAddress(lineAddress(from, to, net), port),
+                    new InetSocketAddress(routeAddress(from, to, net), port),
                     Ports.loopback(port),
                     () -> isAlive(to));
         }
@@ -237,7 +237,7 @@ public final class Cluster implements AutoCloseable {
                 .environment(clocks.get(node).environment())
                 .options(
                         "-Xmx160m",
-                        "-Djdk.net.hosts.file=" + hosts(node, nodes(), 11),
+                        "-Djdk.net.hosts.file=" + writeHostsFile(node, nodes(), 11),
                         // For the embedded ZooKeeper server, if the node has one.
                         "-Dzookeeper.forceSync=no")
                 .arguments(args)
@@ -251,7 +251,7 @@ public final class Cluster implements AutoCloseable {
                         "--ha.zookeeper.auth=campaign:" + KEY,
                         "--ha.zookeeper.connect-string="
                                 + zooKeepers().stream()
-                                        .map(server -> "127.0.0.1:" + lineToZooKeeper(node, server))
+                                        .map(server -> "127.0.0.1:" + addRouteToZooKeeper(node, server))
                                         .collect(Collectors.joining(",")));
             case EMBEDDED ->
                 List.of(
@@ -264,14 +264,15 @@ public final class Cluster implements AutoCloseable {
                         "--ha.coordination.type=jdbc",
                         "--ha.coordination.data-source=coordination",
                         "--ha.jdbc.initialize-schema=always",
-                        "--campaign.coordination-url=jdbc:postgresql://127.0.0.1:" + lineToZooKeeper(node, "z1")
+                        "--campaign.coordination-url=jdbc:postgresql://127.0.0.1:" + addRouteToZooKeeper(node, "z1")
                                 + "/postgres?user=test");
         };
     }
 
-    private int lineToZooKeeper(String node, String server) {
+    private int addRouteToZooKeeper(String node, String server) {
         int port = serverPorts.get(server)[0];
-        return network.line(node, server, Ports.loopback(FreePorts.one()), Ports.loopback(port), () -> isAlive(server))
+        return network.addRoute(
+                        node, server, Ports.loopback(FreePorts.one()), Ports.loopback(port), () -> isAlive(server))
                 .port();
     }
 
@@ -283,8 +284,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     private boolean isAlive(String name) {
-        Server server = servers.get(name);
-        JavaProcess child = children.get(name);
+        StoreServer server = servers.get(name);
+        JavaProcess child = processes.get(name);
         return server != null ? server.isAlive() : child != null && child.isAlive();
     }
 
@@ -333,7 +334,7 @@ public final class Cluster implements AutoCloseable {
         String master = null;
         long newest = 0;
         for (String node : nodes()) {
-            long held = ask(node, "/campaign/held").map(Long::parseLong).orElse(0L);
+            long held = get(node, "/campaign/held").map(Long::parseLong).orElse(0L);
             if (held > newest) {
                 master = node;
                 newest = held;
@@ -343,39 +344,39 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** Returns whether the node has started and responds. */
-    boolean answers(String node) {
-        return ask(node, "/campaign/held").isPresent();
+    boolean responds(String node) {
+        return get(node, "/campaign/held").isPresent();
     }
 
     /** Returns the reasons why the cluster is not healthy, or an empty list. */
-    public List<String> complaints() {
-        List<String> complaints = new ArrayList<>();
+    public List<String> healthProblems() {
+        List<String> problems = new ArrayList<>();
         Set<String> masters = new HashSet<>();
         for (String node : nodes()) {
-            Optional<String> report = ask(node, "/actuator/ha");
+            Optional<String> report = get(node, "/actuator/ha");
             if (report.isEmpty()) {
-                complaints.add(node + " does not respond");
+                problems.add(node + " does not respond");
                 continue;
             }
-            complaints.addAll(ClusterReport.complaints(node, report.get(), nodes(), masters));
+            problems.addAll(ClusterReport.healthProblems(node, report.get(), nodes(), masters));
         }
         if (masters.size() != 1) {
-            complaints.add("the nodes do not agree on one master: " + masters);
+            problems.add("the nodes do not agree on one master: " + masters);
         }
-        return complaints;
+        return problems;
     }
 
     /** Stops the callers, waits for the calls in progress, and then stops all nodes gracefully. */
     public void stop() {
         nodes().forEach(node -> post(node, "/campaign/quiet"));
         Polling.until(Duration.ofSeconds(20), () -> nodes().stream()
-                .allMatch(node -> ask(node, "/campaign/open").orElse("0").equals("0")));
-        nodes().forEach(node -> child(node).terminate());
-        nodes().forEach(node -> child(node).waitFor(Duration.ofSeconds(20)));
+                .allMatch(node -> get(node, "/campaign/open").orElse("0").equals("0")));
+        nodes().forEach(node -> process(node).terminate());
+        nodes().forEach(node -> process(node).waitFor(Duration.ofSeconds(20)));
     }
 
-    private Optional<String> ask(String node, String path) {
-        if (!child(node).isRunning()) {
+    private Optional<String> get(String node, String path) {
+        if (!process(node).isRunning()) {
             return Optional.empty();
         }
         return http.get(nodePorts.get(node), path);
@@ -396,7 +397,7 @@ public final class Cluster implements AutoCloseable {
 
     /** A server to which the node is connected. */
     Optional<String> zooKeeperOf(String node) {
-        return zooKeepersBeyond(node).stream()
+        return remoteZooKeepers(node).stream()
                 .filter(server -> network.connections(node, server) > 0)
                 .findFirst();
     }
@@ -407,8 +408,8 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
-        children.values().forEach(JavaProcess::close);
-        servers.values().forEach(Server::close);
+        processes.values().forEach(JavaProcess::close);
+        servers.values().forEach(StoreServer::close);
         network.close();
     }
 }

@@ -9,46 +9,46 @@ import java.util.Arrays;
  * The main loop of a contender's process. Reports readiness and then responds to each input line with one line. Exits at the
  * end of the input, which includes the death of the parent process.
  */
-public final class Member {
+public final class ContenderProcess {
 
     /** Marks the lines for the parent process, because libraries also write to standard output. */
-    static final String MARK = "@ ";
+    static final String RESPONSE_PREFIX = "@ ";
 
-    private Member() {}
+    private ContenderProcess() {}
 
-    /** @param args the contender's option and the {@link Place} */
+    /** @param args the contender's option and the {@link ProcessPosition} */
     public static void run(String... args) throws Exception {
-        Place place = Place.parse(args[1]);
-        Contender contender = contender(args[0]);
+        ProcessPosition position = ProcessPosition.parse(args[1]);
+        CallContender contender = contender(args[0]);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        if (place.isCaller()) {
-            try (Contender.Caller caller = contender.call(place);
-                    Load load = new Load(caller)) {
-                say("ready");
+        if (position.isCaller()) {
+            try (CallContender.Caller caller = contender.startCaller(position);
+                    LoadGenerator load = new LoadGenerator(caller)) {
+                respond("ready");
                 for (String line = in.readLine(); line != null; line = in.readLine()) {
-                    say(answer(load, line.split(" ")));
+                    respond(execute(load, line.split(" ")));
                 }
             }
         } else {
-            try (AutoCloseable server = contender.serve(place)) {
-                say("ready");
+            try (AutoCloseable server = contender.startServer(position)) {
+                respond("ready");
                 while (in.readLine() != null) {
-                    say("");
+                    respond("");
                 }
             }
         }
     }
 
-    private static Contender contender(String option) {
+    private static CallContender contender(String option) {
         for (Contenders each : Contenders.values()) {
             if (each.option().equals(option)) {
-                return each.make();
+                return each.create();
             }
         }
         throw new IllegalArgumentException("'" + option + "' is not a known contender.");
     }
 
-    private static String answer(Load load, String... command) throws Exception {
+    private static String execute(LoadGenerator load, String... command) throws Exception {
         int[] numbers =
                 Arrays.stream(command).skip(1).mapToInt(Integer::parseInt).toArray();
         return switch (command[0]) {
@@ -56,14 +56,14 @@ public final class Member {
             case "watch" -> load.watch(numbers[0], numbers[1], numbers[2]).toString();
             case "watch-master" -> load.watchMaster(numbers[0], numbers[1]).toString();
             case "master" -> "" + load.master();
-            case "mixed" -> load.mixed(Load.Mix.of(numbers)).toString();
-            case "rest" -> load.rest(numbers[0], numbers[1]);
+            case "mixed" -> load.runMixed(LoadGenerator.Mix.of(numbers)).toString();
+            case "rest" -> load.runLongCalls(numbers[0], numbers[1]);
             default -> throw new IllegalArgumentException("'" + command[0] + "' is not a known command.");
         };
     }
 
     /** Sends a response to the parent process. */
-    public static void say(String line) {
-        System.out.println(MARK + line);
+    public static void respond(String line) {
+        System.out.println(RESPONSE_PREFIX + line);
     }
 }

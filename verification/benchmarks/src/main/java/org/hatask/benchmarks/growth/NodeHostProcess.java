@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
-import org.hatask.benchmarks.calls.Child;
-import org.hatask.benchmarks.calls.Member;
+import org.hatask.benchmarks.calls.ChildProcess;
+import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.WebApplication;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
@@ -33,33 +33,33 @@ import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
 /** A child process that hosts nodes. Each node is a complete application with a web server. */
-public final class Nodes implements AutoCloseable {
+public final class NodeHostProcess implements AutoCloseable {
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private final Child child;
+    private final ChildProcess child;
 
-    private Nodes(Child child) {
+    private NodeHostProcess(ChildProcess child) {
         this.child = child;
     }
 
-    static Nodes start(int zooKeeperPort, String maxHeap) throws IOException {
+    static NodeHostProcess start(int zooKeeperPort, String maxHeap) throws IOException {
         // Applications that start concurrently would each reconfigure the shared logging system.
         List<String> javaOptions =
                 List.of("-Xmx" + maxHeap, "-Xss512k", "-Dorg.springframework.boot.logging.LoggingSystem=none");
-        Nodes nodes = new Nodes(Child.start(javaOptions, "nodes", "" + zooKeeperPort));
-        nodes.child.await();
+        NodeHostProcess nodes = new NodeHostProcess(ChildProcess.start(javaOptions, "nodes", "" + zooKeeperPort));
+        nodes.child.awaitReady();
         return nodes;
     }
 
     /** Starts nodes concurrently and waits until each node sees itself as a member. */
     void add(Collection<String> ids) throws IOException {
-        child.ask("add " + String.join(" ", ids));
+        child.request("add " + String.join(" ", ids));
     }
 
     /** Starts a graceful stop of a node and returns immediately. */
     void stop(String id) throws IOException {
-        child.ask("stop " + id);
+        child.request("stop " + id);
     }
 
     void kill() {
@@ -68,31 +68,31 @@ public final class Nodes implements AutoCloseable {
 
     /** Waits until all nodes of this process see a master and the given number of members. */
     void awaitMembers(int number) throws IOException {
-        child.ask("members " + number);
+        child.request("members " + number);
     }
 
     /** Returns the id and epoch of the master. */
     String[] master() throws IOException {
-        return child.ask("master").split(" ");
+        return child.request("master").split(" ");
     }
 
-    /** Starts waiting until all nodes of this process see an active master of a later epoch. {@link #agreed()} returns the result. */
-    void agree(String epoch) {
-        child.tell("agree " + epoch);
+    /** Starts waiting until all nodes of this process see an active master of a later epoch. {@link #awaitAgreementNanos()} returns the result. */
+    void startAwaitingMaster(String epoch) {
+        child.send("agree " + epoch);
     }
 
-    /** Waits for the result of {@link #agree}, and returns the monotonic time at which the nodes agreed. */
-    long agreed() throws IOException {
-        return Long.parseLong(child.answer());
+    /** Waits for the result of {@link #startAwaitingMaster}, and returns the monotonic time at which the nodes agreed. */
+    long awaitAgreementNanos() throws IOException {
+        return Long.parseLong(child.readResponse());
     }
 
     /** Makes each node call every member, by making two round-robin calls per member. */
-    void callEverybody() throws IOException {
-        child.ask("call");
+    void callAllMembers() throws IOException {
+        child.request("call");
     }
 
-    Size size() throws IOException {
-        return Size.parse(child.ask("size"));
+    ProcessUsage usage() throws IOException {
+        return ProcessUsage.parse(child.request("size"));
     }
 
     long cpuMillis() {
@@ -111,17 +111,17 @@ public final class Nodes implements AutoCloseable {
      * @param threads the number of threads in the process
      * @param links the number of links that nodes of this process have opened
      */
-    record Size(long heap, long threads, long links) {
+    record ProcessUsage(long heap, long threads, long links) {
 
         @Override
         public String toString() {
             return LongStream.of(heap, threads, links).mapToObj(String::valueOf).collect(Collectors.joining(" "));
         }
 
-        static Size parse(String text) {
+        static ProcessUsage parse(String text) {
             long[] all =
                     Arrays.stream(text.split(" ")).mapToLong(Long::parseLong).toArray();
-            return new Size(all[0], all[1], all[2]);
+            return new ProcessUsage(all[0], all[1], all[2]);
         }
     }
 
@@ -130,22 +130,22 @@ public final class Nodes implements AutoCloseable {
         // Silence Tomcat's logging. Spring Boot's logging system is disabled here and does not redirect the output.
         LogManager.getLogManager().reset();
         try (Host host = new Host(zooKeeperPort)) {
-            Member.say("ready");
+            ContenderProcess.respond("ready");
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 List<String> words = List.of(line.split(" "));
-                Member.say(host.answer(words.get(0), words.subList(1, words.size())));
+                ContenderProcess.respond(host.execute(words.get(0), words.subList(1, words.size())));
             }
         }
     }
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    @Import(Desk.class)
+    @Import(WorkService.class)
     static class Application {}
 
-    @Component("desk")
-    static class Desk {
+    @Component("service")
+    static class WorkService {
 
         @HaTask
         public String work(String text) {
@@ -164,22 +164,22 @@ public final class Nodes implements AutoCloseable {
             this.zooKeeperPort = zooKeeperPort;
         }
 
-        String answer(String command, List<String> arguments) throws Exception {
+        String execute(String command, List<String> arguments) throws Exception {
             switch (command) {
                 case "add" -> add(arguments);
                 case "stop" -> starters.execute(contexts.remove(arguments.get(0))::close);
-                case "members" -> await(members(Integer.parseInt(arguments.get(0))));
+                case "members" -> await(hasMembers(Integer.parseInt(arguments.get(0))));
                 case "agree" -> {
-                    await(later(Long.parseLong(arguments.get(0))));
+                    await(hasMasterAfter(Long.parseLong(arguments.get(0))));
                     return "" + System.nanoTime();
                 }
-                case "call" -> callEverybody();
+                case "call" -> callAllMembers();
                 case "master" -> {
                     HaCluster any = clusters().get(0);
                     return any.master().orElseThrow().id() + " " + any.epoch().orElseThrow();
                 }
                 case "size" -> {
-                    return size().toString();
+                    return usage().toString();
                 }
                 default -> throw new IllegalArgumentException("'" + command + "' is not a known command.");
             }
@@ -214,7 +214,7 @@ public final class Nodes implements AutoCloseable {
 
         private void await(Predicate<HaCluster> condition) throws InterruptedException {
             List<HaCluster> left = new ArrayList<>(clusters());
-            long end = System.nanoTime() + PATIENCE_NANOS;
+            long end = System.nanoTime() + TIMEOUT_NANOS;
             for (left.removeIf(condition); !left.isEmpty(); left.removeIf(condition)) {
                 if (System.nanoTime() - end > 0) {
                     throw new IllegalStateException("Timed out after 1m waiting for the cluster; members "
@@ -224,29 +224,29 @@ public final class Nodes implements AutoCloseable {
             }
         }
 
-        private static Predicate<HaCluster> members(int number) {
+        private static Predicate<HaCluster> hasMembers(int number) {
             return cluster ->
                     cluster.members().size() == number && cluster.master().isPresent();
         }
 
-        private static Predicate<HaCluster> later(long epoch) {
+        private static Predicate<HaCluster> hasMasterAfter(long epoch) {
             return cluster -> cluster.epoch().orElse(0) > epoch
                     && cluster.master()
                             .filter(master -> !master.id().equals(cluster.self().id()) || cluster.isMaster())
                             .isPresent();
         }
 
-        private void callEverybody() {
+        private void callAllMembers() {
             contexts.values().parallelStream().forEach(context -> {
-                Desk desk = context.getBean(Desk.class);
+                WorkService service = context.getBean(WorkService.class);
                 int members = context.getBean(HaCluster.class).members().size();
                 for (int i = 0; i < 2 * members; i++) {
-                    desk.work("text");
+                    service.work("text");
                 }
             });
         }
 
-        private Size size() throws InterruptedException {
+        private ProcessUsage usage() throws InterruptedException {
             for (int i = 0; i < 3; i++) {
                 System.gc();
                 Thread.sleep(100);
@@ -255,7 +255,7 @@ public final class Nodes implements AutoCloseable {
                     .flatMap(context -> context.getBean(LinkTransport.class).links().stream())
                     .filter(LinkInfo::dialled)
                     .count();
-            return new Size(
+            return new ProcessUsage(
                     ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
                     ManagementFactory.getThreadMXBean().getThreadCount(),
                     links);
@@ -265,7 +265,7 @@ public final class Nodes implements AutoCloseable {
         public void close() throws InterruptedException {
             contexts.values().forEach(context -> starters.execute(context::close));
             starters.shutdown();
-            starters.awaitTermination(PATIENCE_NANOS, TimeUnit.NANOSECONDS);
+            starters.awaitTermination(TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         }
     }
 }
