@@ -46,7 +46,7 @@ class DatabaseClusterTest {
         nodes = new TestNodes(
                 Application.class,
                 "spring.autoconfigure.exclude=",
-                "spring.datasource.url=jdbc:h2:mem:two;DB_CLOSE_DELAY=-1",
+                "spring.datasource.url=jdbc:h2:mem:database-cluster;DB_CLOSE_DELAY=-1",
                 "spring.datasource.username=sa",
                 "ha.coordination.type=jdbc",
                 "ha.coordination.session-timeout=6s");

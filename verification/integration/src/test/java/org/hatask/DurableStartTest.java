@@ -79,7 +79,7 @@ class DurableStartTest {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = Mode.EXCLUDE, names = "WHOLE")
+    @EnumSource(mode = Mode.EXCLUDE, names = "CONNECTED")
     void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(NetworkState trouble) {
         String trade = "t " + trouble;
         FlakyStore line = LINES.get(nodes.workers().get(0).id());

@@ -113,6 +113,14 @@ class ArchitectureTest {
             .onlyDependOnClassesThat(resideInAnyPackage(
                     "java..", "org.hatask", "org.jspecify..", "org.springframework.core.annotation.."));
 
+    @ArchTest
+    static final ArchRule theSpiUsesOnlyTheJdkAndTheApi = classes()
+            .that()
+            .resideInAPackage("org.hatask.spi")
+            .should()
+            .onlyDependOnClassesThat(
+                    resideInAnyPackage("java..", "javax.sql", "org.hatask", "org.hatask.spi", "org.jspecify.."));
+
     /** An unguarded scheduler silently drops a periodic task that has thrown. */
     @ArchTest
     static final ArchRule everySchedulerIsGuarded = noClasses()
@@ -129,10 +137,12 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule noClassSleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
 
-    /** Allows only the given internal packages to depend on the packages {@code used}. */
+    /** Of the internal packages, allows only the given ones to depend on the packages {@code used}. */
     private static ArchRule onlyUsedBy(List<String> users, String... used) {
         return noClasses()
                 .that()
+                .resideInAPackage(INTERNAL + ".")
+                .and()
                 .resideOutsideOfPackages(users.stream().map(INTERNAL::concat).toArray(String[]::new))
                 .should()
                 .dependOnClassesThat()

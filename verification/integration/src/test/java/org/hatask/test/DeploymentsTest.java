@@ -151,7 +151,12 @@ class DeploymentsTest {
         for (int start = 1; start <= 2; start++) {
             awaitStart(id, start);
             String master = cluster.master().id();
+            TaskStore store = cluster.master().bean(TaskStore.class);
+            int attempt = start;
             cluster.beginStop(master);
+            // A kill in the first milliseconds of a stop looks like a crash, so wait until the stop is recorded.
+            await().until(() ->
+                    store.find(List.of(id)).get(0).attempts().get(attempt - 1).excused());
             cluster.kill(master);
             cluster.restart(master);
         }

@@ -41,12 +41,12 @@ class HaTaskStoreAutoConfigurationTest {
     static class TwoDataSources {
         @Bean
         DataSource ledger() {
-            return new DriverManagerDataSource("jdbc:h2:mem:ledger;DB_CLOSE_DELAY=-1", "sa", "");
+            return new DriverManagerDataSource("jdbc:h2:mem:task-ledger;DB_CLOSE_DELAY=-1", "sa", "");
         }
 
         @Bean
         DataSource archive() {
-            return new DriverManagerDataSource("jdbc:h2:mem:archive;DB_CLOSE_DELAY=-1", "sa", "");
+            return new DriverManagerDataSource("jdbc:h2:mem:task-archive;DB_CLOSE_DELAY=-1", "sa", "");
         }
     }
 

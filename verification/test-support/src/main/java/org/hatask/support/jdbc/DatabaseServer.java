@@ -5,6 +5,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.Driver;
 import java.sql.DriverManager;
@@ -317,7 +318,11 @@ public final class DatabaseServer implements AutoCloseable {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly().waitFor();
         }
-        FileSystemUtils.deleteRecursively(directory);
+        try {
+            FileSystemUtils.deleteRecursively(directory);
+        } catch (NoSuchFileException e) {
+            // On a slow disk, the script's own rm command can still be running.
+        }
     }
 
     private DatabaseServer awaitStart() throws Exception {
