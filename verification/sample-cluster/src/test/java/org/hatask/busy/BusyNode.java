@@ -22,7 +22,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** An ordinary web application with a database, for the busy day test. It has its own package, so that the sample does not scan it. */
+/** An ordinary web application with a database, for the busy day test. A separate package avoids the sample's component scan. */
 @SpringBootApplication
 @EnableScheduling
 public class BusyNode {

@@ -19,8 +19,8 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * The application of the deployment day test. No task has {@code retry} or {@code timeout}. It has its own package, so that the sample does
- * not scan it.
+ * The application of the deployment day test. No task has {@code retry} or {@code timeout}. A separate package keeps this class
+ * out of the sample's component scan.
  */
 @SpringBootApplication
 @EnableScheduling
@@ -97,7 +97,7 @@ public class DeployedNode {
             return TaskContext.current().epoch().orElseThrow();
         }
 
-        /** Saves a checkpoint every second, and returns normally when it is interrupted, as much application code does. */
+        /** Saves a checkpoint every second, and returns normally when interrupted, as much application code does. */
         private void work(String kind, String id, int seconds, Runnable step) {
             TaskContext context = TaskContext.current();
             try {

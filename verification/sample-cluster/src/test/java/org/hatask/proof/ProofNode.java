@@ -4,7 +4,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** A test application whose tasks only record their runs. It has its own package, so that the sample does not scan it. */
+/** A test application whose tasks only record their runs. A separate package keeps this class out of the sample's component scan. */
 @SpringBootApplication
 @EnableScheduling
 public class ProofNode {

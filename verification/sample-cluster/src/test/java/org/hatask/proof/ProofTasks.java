@@ -16,7 +16,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 
 /**
- * Durable tasks that append a line to the node's file when they start and finish. Each line is one write, so it survives a kill
+ * Durable tasks that append a line to the node's file when they start and finish. Each line is one write, so the line survives a kill
  * of the process.
  */
 @Component
@@ -61,7 +61,7 @@ public class ProofTasks {
         note("end", name, 0);
     }
 
-    /** Runs until it is interrupted. */
+    /** Runs until interrupted. */
     @HaTask(name = "endless", delivery = Delivery.DURABLE)
     public void endless() throws InterruptedException {
         note("begin", "endless", 0);

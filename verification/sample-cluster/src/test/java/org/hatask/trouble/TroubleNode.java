@@ -16,7 +16,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A test application whose tasks fail in different ways. It has its own package, so that the sample does not scan it. */
+/** A test application whose tasks fail in different ways. A separate package keeps this class out of the sample's component scan. */
 @SpringBootApplication
 public class TroubleNode {
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Raises Awaitility's default timeout, because ten seconds are too short on a loaded machine. JUnit finds this extension
- * through the service loader and applies it to all tests.
+ * through the service loader and applies the defaults to all tests.
  */
 public final class AwaitilityDefaults implements BeforeAllCallback {
 

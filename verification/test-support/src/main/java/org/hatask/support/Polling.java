@@ -16,7 +16,7 @@ public final class Polling {
 
     private Polling() {}
 
-    /** Polls a condition, and returns whether it became true before the timeout. */
+    /** Polls a condition, and returns whether the condition became true before the timeout. */
     public static boolean until(Duration timeout, BooleanSupplier condition) {
         return untilPresent(timeout, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty())
                 .isPresent();

@@ -23,7 +23,7 @@ record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, Li
      * The instance limits of classes that grow by design. A node remembers former callers, so that a query about an old call
      * does not get a wrong response.
      */
-    private static final Map<String, Long> BOUNDS = Map.of(
+    static final Map<String, Long> BOUNDS = Map.of(
             "org.hatask.internal.link.ServedCalls$EvictionWatermarks", 10_000L,
             "org.hatask.internal.link.Handshake$PeerId", 20_000L);
 

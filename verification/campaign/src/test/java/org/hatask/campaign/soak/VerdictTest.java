@@ -2,6 +2,7 @@ package org.hatask.campaign.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,16 @@ class VerdictTest {
                 .filter(trend -> !trend.isFlat())
                 .map(trend -> trend.series().process() + " " + trend.series().metric())
                 .toList();
+    }
+
+    @Test
+    void theClassesThatTheSoakTestRefersToByNameExist() throws ClassNotFoundException {
+        List<String> names = new ArrayList<>(Verdict.BOUNDS.keySet());
+        names.addAll(List.of(Recorder.LINKS, Recorder.BREAKERS, Recorder.CLIENT_WATCHERS));
+
+        for (String name : names) {
+            assertThat(Class.forName(name, false, getClass().getClassLoader())).hasToString("class " + name);
+        }
     }
 
     @Test

@@ -57,7 +57,7 @@ public final class ClusterTool {
             }
             return drill(cluster);
         } catch (ClusterException e) {
-            // After Ctrl-C it is expected that the nodes exit.
+            // After Ctrl-C, the nodes are expected to exit.
             if (!isStopping()) {
                 System.err.println(e.getMessage());
             }
@@ -74,7 +74,7 @@ public final class ClusterTool {
     }
 
     /**
-     * Stops following the logs before it stops the cluster. The nodes that stop last lose their ZooKeeper quorum and report an outage,
+     * Stops following the logs before stopping the cluster. The nodes that stop last lose their ZooKeeper quorum and report an outage,
      * which is of no interest when the whole cluster is removed.
      */
     private void stop(DeskCluster cluster) {

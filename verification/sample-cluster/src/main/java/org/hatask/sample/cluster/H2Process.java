@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.hatask.support.process.JavaProcess;
 
-/** The H2 database server. It runs in a separate process, so that it survives the death of any node. */
+/** The H2 database server. A separate process lets the database survive the death of any node. */
 final class H2Process {
 
     private final JavaProcess process;

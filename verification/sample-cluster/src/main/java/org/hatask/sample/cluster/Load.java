@@ -42,7 +42,7 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * A finished call, as the caller saw it.
+     * A finished call, from the caller's point of view.
      *
      * @param account of a booking; empty for a price call
      * @param ranOn the node that executed the call; empty if the call failed
@@ -268,8 +268,8 @@ final class Load implements AutoCloseable {
     }
 
     /**
-     * Detects a 400 from Tomcat itself. If Tomcat pauses its connector between the request line and the headers, it finds no Host
-     * header and rejects the request. The application has not received the request, so sending it again is safe.
+     * Detects a 400 from Tomcat itself. If Tomcat pauses its connector between the request line and the headers, Tomcat finds no Host
+     * header and rejects the request. The application has not received the request, so a retry is safe.
      */
     private static boolean isFromStoppingServer(Response response) {
         return response.status() == 400 && response.body().isTextual();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** ZooKeeper is down for a while under load. It restarts first with its data, then without. */
+/** ZooKeeper is down for a while under load. The server restarts first with its data, then without. */
 @Timeout(400)
 @Proof
 @Isolated("a booking that is held up looks like one after the end of the lease")

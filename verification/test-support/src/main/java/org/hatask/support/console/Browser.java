@@ -30,7 +30,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * A headless Chromium with one page, controlled through the DevTools protocol over a pair of pipes. Chromium exits when the
- * pipes close, so it never outlives this JVM.
+ * pipes close, so the browser never outlives this JVM.
  */
 public final class Browser implements AutoCloseable {
 
@@ -92,7 +92,7 @@ public final class Browser implements AutoCloseable {
                         "--hide-scrollbars",
                         "--disable-dev-shm-usage",
                         "--disable-background-networking",
-                        // Chromium has no sandbox for root, and it loads only the test's own pages.
+                        // Chromium has no sandbox for root, and loads only the test's own pages.
                         "--no-sandbox")
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -107,13 +107,13 @@ public final class Browser implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Loads a page and waits until it is complete. */
+    /** Loads a page and waits until loading is complete. */
     public void open(String uri) {
         command("Page.navigate", Map.of("url", uri));
         awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'");
     }
 
-    /** Evaluates an expression on the page, and waits for the result if it is a promise. */
+    /** Evaluates an expression on the page, and waits for the result of a promise. */
     public JsonNode evaluate(String expression) {
         JsonNode answer = command(
                 "Runtime.evaluate", Map.of("expression", expression, "awaitPromise", true, "returnByValue", true));
@@ -152,7 +152,7 @@ public final class Browser implements AutoCloseable {
         return JSON.valueToTree(text).toString();
     }
 
-    /** Waits until the element exists, and clicks it. */
+    /** Clicks the element as soon as the element exists. */
     public void click(String selector) {
         awaitTrue("(found => (found?.click(), found))(document.querySelector(" + quoted(selector) + "))");
     }

@@ -35,7 +35,7 @@ public final class DatabaseServer implements AutoCloseable {
 
     /**
      * A shell script that runs the server. Each line on standard input restarts the killed server. When standard input
-     * closes, which includes the exit of this JVM, the script stops the server and deletes its data. It ignores Ctrl-C in
+     * closes, which includes the exit of this JVM, the script stops the server and deletes its data. The script ignores Ctrl-C in
      * order to finish that cleanup.
      */
     private static final String SUPERVISOR_SCRIPT = """
@@ -127,7 +127,7 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     /**
-     * Starts PgBouncer in transaction mode in front of this PostgreSQL server. The caller closes it.
+     * Starts PgBouncer in transaction mode in front of this PostgreSQL server. The caller closes PgBouncer.
      *
      * @param sessions the number of server sessions that all clients share
      */
@@ -200,7 +200,7 @@ public final class DatabaseServer implements AutoCloseable {
                 "--innodb-doublewrite=OFF",
                 "--innodb-file-per-table=OFF",
                 "--performance-schema=OFF",
-                // Without certificates the traffic is unencrypted, so that DatabaseProxy can read it.
+                // Without certificates the traffic is unencrypted, so that DatabaseProxy can read the traffic.
                 "--auto-generate-certs=OFF");
         Path first = Files.writeString(directory.resolve("first.sql"), "CREATE DATABASE test;");
         runToCompletion(directory, with(options, "--initialize-insecure", "--init-file=" + first));
@@ -265,7 +265,7 @@ public final class DatabaseServer implements AutoCloseable {
         supervisor.flush();
     }
 
-    /** Pauses the main process first, so that it cannot start or reap a child while the children are paused. */
+    /** Pauses the main process first, so that this process cannot start or reap a child while the children are paused. */
     private List<String> pauseAll() throws Exception {
         pause(process.children());
         return pause(process.descendants());
@@ -343,7 +343,7 @@ public final class DatabaseServer implements AutoCloseable {
         }
     }
 
-    /** Avoids DriverManager for PostgreSQL: it initializes all drivers, and in the benchmarks Ignite's driver then fails. */
+    /** Avoids DriverManager for PostgreSQL. DriverManager initializes all drivers, and in the benchmarks Ignite's driver then fails. */
     private Driver driver() throws SQLException {
         if (!url.startsWith("jdbc:postgresql:")) {
             return DriverManager.getDriver(url);

@@ -32,7 +32,7 @@ public final class TcpProxy implements AutoCloseable {
         TO_CLIENT
     }
 
-    /** How the proxy treats the bytes that it reads. */
+    /** How the proxy treats incoming bytes. */
     private enum Mode {
         FORWARDING,
         HOLDING,
@@ -45,7 +45,7 @@ public final class TcpProxy implements AutoCloseable {
         /** Runs after the client has connected and before the proxy connects to the server. */
         default void beforeConnect() throws InterruptedException {}
 
-        /** Runs if the proxy cannot connect to the server, before it resets the client's connection. */
+        /** Runs if the proxy cannot connect to the server, before the client's connection is reset. */
         default void connectFailed(IOException cause) {}
 
         /**
@@ -147,7 +147,7 @@ public final class TcpProxy implements AutoCloseable {
         List.copyOf(connections).forEach(Connection::resetClient);
     }
 
-    /** Opens or closes the listening socket. While it is closed, new connections are refused and existing ones continue. */
+    /** Opens or closes the listening socket. While the socket is closed, new connections are refused and existing ones continue. */
     public synchronized void setListening(boolean listening) {
         try {
             if (listening && listener == null && closed.getCount() > 0) {

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds TCP ports that stay free until the caller binds them, also across a restart of the server. The ports are below the
- * ephemeral range, and this JVM holds the UDP port with the same number until it exits, so that tests in other JVMs skip them.
+ * ephemeral range, and this JVM holds the UDP port with the same number until the JVM exits, so that tests in other JVMs skip them.
  */
 public final class FreePorts {
 

@@ -67,7 +67,7 @@ public final class JavaProcess implements AutoCloseable {
         return builder;
     }
 
-    /** Starts the process, or starts it again after it has exited. */
+    /** Starts the process. Also restarts a process that has exited. */
     public synchronized void start() {
         if (isAlive()) {
             throw new IllegalStateException(name + " is already running");
@@ -91,7 +91,7 @@ public final class JavaProcess implements AutoCloseable {
 
     /** Starts a watchdog that sends a signal to any child process, not only a JVM, when this JVM has exited. */
     public static void signalWhenThisJvmExits(Process child, String signal) throws IOException {
-        // Ctrl-C reaches the whole process group, and the watchdog has to survive it.
+        // Ctrl-C reaches the whole process group, and the watchdog has to survive that signal.
         String script = "trap '' INT TERM HUP; read _; kill -" + signal + " " + child.pid();
         Process watchdog = new ProcessBuilder("sh", "-c", script)
                 .redirectErrorStream(true)
@@ -147,7 +147,7 @@ public final class JavaProcess implements AutoCloseable {
         }
     }
 
-    /** Sends SIGTERM and returns at once. A paused process handles the signal when it is resumed. */
+    /** Sends SIGTERM and returns at once. A paused process handles the signal after resuming. */
     public synchronized void terminate() {
         if (isAlive()) {
             state = isPaused() ? State.PAUSED_AND_TERMINATING : State.TERMINATING;
@@ -214,7 +214,7 @@ public final class JavaProcess implements AutoCloseable {
     }
 
     /**
-     * Polls a condition until it holds.
+     * Polls until a condition holds.
      *
      * @param description completes "waiting until", for example "it accepts connections"
      * @throws IllegalStateException with the end of the log, if the process exits or the timeout passes first
@@ -381,7 +381,7 @@ public final class JavaProcess implements AutoCloseable {
             return this;
         }
 
-        /** Sends standard error to that of this JVM, instead of merging it into the output. */
+        /** Sends standard error to this JVM's standard error instead of the process's output. */
         public Builder inheritErrors() {
             this.errors = Redirect.INHERIT;
             return this;

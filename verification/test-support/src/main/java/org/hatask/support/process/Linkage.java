@@ -35,7 +35,7 @@ public final class Linkage implements AutoCloseable {
 
     private static final int ASM = SpringAsmInfo.ASM_VERSION;
 
-    /** A class on the class path. Each member is encoded with its name, its descriptor and whether it is static. */
+    /** A class on the class path. Each member is encoded with its name, its descriptor and whether the member is static. */
     private record ClassInfo(@Nullable String parent, List<String> interfaces, Set<String> members) {}
 
     private final URLClassLoader classPath;

@@ -9,7 +9,7 @@ import org.springframework.util.DigestUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Unpacks an application's fat jar and creates a class data sharing archive for it. A node starts from there with two thirds
+ * Unpacks an application's fat jar and creates a class data sharing archive. A node starts from there with two thirds
  * of the CPU time, which matters for tests that start dozens of nodes.
  */
 public final class UnpackedJar {

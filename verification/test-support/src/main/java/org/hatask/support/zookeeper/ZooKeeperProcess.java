@@ -73,7 +73,7 @@ public final class ZooKeeperProcess implements AutoCloseable {
                 .build();
     }
 
-    /** Returns the JVM, to start, pause, resume or kill it. */
+    /** Returns the server's JVM, which the caller can start, pause, resume or kill. */
     public JavaProcess process() {
         return process;
     }
@@ -86,7 +86,7 @@ public final class ZooKeeperProcess implements AutoCloseable {
         return dataDirectory;
     }
 
-    /** Starts the server and waits until it serves clients. */
+    /** Starts the server and waits until clients can connect. */
     public void startAndAwait() {
         process.start();
         process.await("it serves clients", START_TIMEOUT, () -> !mode(port).isEmpty());

@@ -29,7 +29,7 @@ import org.hatask.support.net.TcpProxy.Direction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link TcpProxy} between one node and a ZooKeeper server that decodes the requests. It can drop the connection at a chosen
+ * A {@link TcpProxy} between one node and a ZooKeeper server that decodes the requests. The proxy can drop the connection at a chosen
  * request, either before the server receives the request or before the client receives the response.
  */
 public final class ZooKeeperProxy implements AutoCloseable {
@@ -66,7 +66,7 @@ public final class ZooKeeperProxy implements AutoCloseable {
 
     /**
      * @param serverPort on the loopback interface
-     * @param chroot of the clients; the paths in this class are relative to it
+     * @param chroot the clients' root path; the paths in this class are relative to this root
      */
     public ZooKeeperProxy(int serverPort, String chroot) {
         this.chrootLength = chroot.length();
