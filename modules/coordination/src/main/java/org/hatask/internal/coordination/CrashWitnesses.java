@@ -155,7 +155,7 @@ public final class CrashWitnesses {
     /** Reports the death unless the store has an answer that the local copy lacks. */
     private void confirm(StoreSession session, String member) {
         List<String> known = answeredWitnesses(member);
-        loop.onResult(session.read(List.of(path(member, member))), read -> {
+        loop.onResponse(session.read(List.of(path(member, member))), read -> {
             if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
                 reported.remove(member);
                 loop.schedule(ANSWER_TIME, this::evaluate);

@@ -2,6 +2,8 @@ package org.hatask.internal.coordination;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,9 +104,17 @@ final class EphemeralRecord {
         }
     }
 
-    private void read(StoreSession current) {
+    /** Keeps the request pending until its response arrives. An exception of the future or the callback cannot block later requests. */
+    private void send(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
         requestPending = true;
-        store.loop().onResult(current.read(List.of(path)), read -> onRead(current, read));
+        store.loop().onResponse(request, response -> {
+            requestPending = false;
+            callback.accept(response);
+        });
+    }
+
+    private void read(StoreSession current) {
+        send(current.read(List.of(path)), read -> onRead(current, read));
     }
 
     private void onRead(StoreSession current, StoreResponse read) {
@@ -138,7 +148,6 @@ final class EphemeralRecord {
             write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, desired));
         } else {
             // The record belongs to another session and must stay, so this node has no record.
-            requestPending = false;
             existence = desired == null ? Existence.ABSENT : Existence.UNKNOWN;
         }
     }
@@ -148,10 +157,9 @@ final class EphemeralRecord {
     }
 
     private void write(StoreSession current, StoreWrite... writes) {
-        requestPending = true;
         existence = Existence.UNKNOWN;
         StoreWrite last = writes[writes.length - 1];
-        store.loop().onResult(current.write(List.of(writes)), response -> onWritten(current, last, response));
+        send(current.write(List.of(writes)), response -> onWritten(current, last, response));
     }
 
     private void onWritten(StoreSession current, StoreWrite last, StoreResponse response) {
@@ -171,7 +179,7 @@ final class EphemeralRecord {
 
     /** Creates the parent records. Either the store was emptied, or the record that was to be replaced has disappeared. */
     private void createParents(StoreSession current) {
-        store.loop().onResult(current.createMissing(store.paths().persistent()), response -> {
+        send(current.createMissing(store.paths().persistent()), response -> {
             if (response.isDone()) {
                 read(current);
             } else {
@@ -181,7 +189,6 @@ final class EphemeralRecord {
     }
 
     private void onSettled(Existence now) {
-        requestPending = false;
         existence = now;
         // A deleted record needs no second read, because only this session would create the record again.
         if (outdated && (now == Existence.PRESENT || desired != null)) {
@@ -191,9 +198,8 @@ final class EphemeralRecord {
         }
     }
 
-    /** Ends the pending request without a result. The next reconciliation continues. */
+    /** Handles a request without a result. The next reconciliation continues. */
     private void onFailure(StoreResponse response) {
-        requestPending = false;
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
             listener.onRefused(response);
         } else if (outdated) {

@@ -37,8 +37,20 @@ public interface Loop extends Executor, Supervised {
     }
 
     /** Runs the callback on this loop however the future completes. Reports an exception of either. */
-    default <T> void onCompletion(CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
+    default <T extends @Nullable Object> void onCompletion(
+            CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
         future.whenCompleteAsync(callback, this).whenComplete(this::reportFailure);
+    }
+
+    /** Runs the callback on this loop with the store's response. A failed future is reported, and counts as an unknown outcome. */
+    default void onResponse(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
+        onCompletion(
+                request,
+                (response, failure) -> callback.accept(
+                        response != null
+                                ? response
+                                : StoreResponse.failure(
+                                        StoreResponse.ResultCode.UNKNOWN, -1, String.valueOf(failure))));
     }
 
     /**

@@ -80,7 +80,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
             return;
         }
         namesStale = false;
-        store.loop().onResult(current.listChildren(store.paths().election(), namesChanged), found -> {
+        store.loop().onCompletion(current.listChildren(store.paths().election(), namesChanged), (found, failure) -> {
             if (found == null) {
                 namesStale = true;
             } else if (candidate) {

@@ -48,7 +48,10 @@ final class MasterWatch {
         return history;
     }
 
-    /** Handles a possible change of the master record. */
+    /**
+     * Handles a possible change of the master record. This may start a renewal or an acquisition at once, so the holder calls this method
+     * only after a transition is complete.
+     */
     void refresh() {
         StoreSession session = lease.connectedSession();
         if (session == null || !cache.isLoaded()) {

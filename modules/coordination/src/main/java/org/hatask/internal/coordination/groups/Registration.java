@@ -111,10 +111,9 @@ final class Registration {
     /** Runs the callback if the same attempt is still pending. An exception counts as an unknown result. */
     private void onResponse(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> callback) {
         int attempt = attempts;
-        store.loop().onCompletion(request, (response, failure) -> {
+        store.loop().onResponse(request, response -> {
             if (isPending(attempt)) {
-                callback.accept(
-                        response != null ? response : StoreResponse.failure(StoreResponse.ResultCode.UNKNOWN, -1, ""));
+                callback.accept(response);
             }
         });
     }

@@ -1,0 +1,21 @@
+package org.hatask.internal.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.junit.jupiter.api.Test;
+
+class EphemeralRecordTest {
+
+    @Test
+    void aNodeJoinsAlthoughTheFirstWriteOfItsMemberRecordThrows() {
+        Scenario scenario = new Scenario(ElectionStrategy.OLDEST);
+        SimulatedNode node = scenario.start("n1");
+        SimulatedClient client = (SimulatedClient) node.connection;
+        client.failNextWriteTo = client.paths().member("n1");
+
+        scenario.until(() -> node.heldEpoch() != 0);
+
+        assertThat(client.failNextWriteTo).isNull();
+    }
+}
