@@ -2,7 +2,9 @@ package org.hatask.internal.coordination;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -54,8 +56,8 @@ final class DeadMasterRemover {
     /** Called when the witness records change. One instance per suspected master, because the store notifies each instance only once. */
     private Runnable witnessesChanged = () -> {};
 
-    /** This node's witness records that may still exist in the store. */
-    private final List<EphemeralRecord> witnesses = new ArrayList<>();
+    /** This node's witness records that may still exist in the store, by path. */
+    private final Map<String, EphemeralRecord> witnesses = new LinkedHashMap<>();
 
     DeadMasterRemover(Store store, ClusterState state) {
         this.store = store;
@@ -147,27 +149,19 @@ final class DeadMasterRemover {
 
     private void withdraw() {
         suspect = null;
-        witnesses.forEach(witness -> witness.setDesired(null));
+        witnesses.values().forEach(witness -> witness.setDesired(null));
         reconcileWitnesses();
     }
 
     private void reconcileWitnesses() {
-        witnesses.removeIf(EphemeralRecord::isAbsent);
-        witnesses.forEach(EphemeralRecord::reconcile);
+        witnesses.values().removeIf(EphemeralRecord::isAbsent);
+        witnesses.values().forEach(EphemeralRecord::reconcile);
     }
 
     private void writeWitness(Master master) {
         String path = paths.gone() + "/" + master.epoch() + SEPARATOR
                 + state.view().self().id();
-        EphemeralRecord witness = witnesses.stream()
-                .filter(known -> known.path().equals(path))
-                .findFirst()
-                .orElseGet(() -> {
-                    EphemeralRecord fresh = new EphemeralRecord(store, path);
-                    witnesses.add(fresh);
-                    return fresh;
-                });
-        witness.setDesired(EMPTY);
+        witnesses.computeIfAbsent(path, any -> new EphemeralRecord(store, path)).setDesired(EMPTY);
         // A session executes requests in order, so the count includes the record that was just written.
         countWitnesses(master);
     }

@@ -15,15 +15,9 @@ import org.hatask.internal.coordination.RecordCodec.LeaseState;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the transactions that acquire, renew and release the mastership, and interprets their records. */
-final class MasterTransactions {
+record MasterTransactions(StorePaths paths) {
 
     private static final int MAX_HISTORY = 50;
-
-    private final StorePaths paths;
-
-    MasterTransactions(StorePaths paths) {
-        this.paths = paths;
-    }
 
     /**
      * Returns the writes that make a node master, guarded by the given conditions.

@@ -72,11 +72,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        try {
-            executor.execute(task);
-        } catch (RejectedExecutionException closed) {
-            log.trace("Dropped a task because the loop is closed");
-        }
+        schedule(Duration.ZERO, task);
     }
 
     @Override

@@ -74,7 +74,9 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
         boolean touched = false;
         for (int i = 0; i < writes.size(); i++) {
             StoreWrite write = writes.get(i);
-            StoreRecord before = after.get(write.path());
+            String path = write.path();
+            byte[] value = write.value();
+            StoreRecord before = after.get(path);
             ResultCode result = checkCondition(write, before, after);
             if (result != ResultCode.DONE) {
                 return new ApplyResult(result, i, this, false, false);
@@ -83,25 +85,18 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
             long owner = before == null ? 0 : before.owner();
             switch (write.kind()) {
                 case CHECK -> {}
-                case CREATE ->
-                    after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, 0, nextRevision, at));
-                case CREATE_EPHEMERAL ->
-                    after.put(write.path(), new StoreRecord(write.path(), write.value(), 0, session, nextRevision, at));
-                case DELETE -> after.remove(write.path());
+                case CREATE -> after.put(path, new StoreRecord(path, value, 0, 0, nextRevision, at));
+                case CREATE_EPHEMERAL -> after.put(path, new StoreRecord(path, value, 0, session, nextRevision, at));
+                case DELETE -> after.remove(path);
                 case SET -> {
                     if (write.version() == StoreWrite.ANY_VERSION
                             && before != null
-                            && Arrays.equals(before.value(), write.value())) {
+                            && Arrays.equals(before.value(), value)) {
                         touched = true;
-                        after.put(
-                                write.path(),
-                                new StoreRecord(
-                                        write.path(), write.value(), before.version(), owner, before.revision(), at));
+                        after.put(path, new StoreRecord(path, value, before.version(), owner, before.revision(), at));
                         continue;
                     }
-                    after.put(
-                            write.path(),
-                            new StoreRecord(write.path(), write.value(), version, owner, nextRevision, at));
+                    after.put(path, new StoreRecord(path, value, version, owner, nextRevision, at));
                 }
             }
             modified |= write.kind() != StoreWrite.WriteKind.CHECK;

@@ -5,10 +5,18 @@ import java.time.temporal.ChronoUnit;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
-/** Formats durations for messages. */
+/** Compares durations, and formats them for messages. */
 public final class Durations {
 
     private Durations() {}
+
+    public static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) <= 0 ? a : b;
+    }
+
+    public static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) >= 0 ? a : b;
+    }
 
     /** Returns a text such as {@code 250ms}, {@code 1s} or {@code 2m30s}. Fractions of a millisecond are dropped. */
     public static String format(Duration duration) {

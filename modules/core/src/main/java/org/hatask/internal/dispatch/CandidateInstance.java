@@ -9,17 +9,7 @@ import org.springframework.cloud.client.ServiceInstance;
  * Presents a node to Spring Cloud LoadBalancer. Two instances are equal if they have the same incarnation. A strategy's
  * state for a node therefore survives a change of the node's record, but not a restart.
  */
-public final class CandidateInstance implements ServiceInstance {
-
-    private final Node node;
-
-    CandidateInstance(Node node) {
-        this.node = node;
-    }
-
-    public Node node() {
-        return node;
-    }
+public record CandidateInstance(Node node) implements ServiceInstance {
 
     @Override
     public String getInstanceId() {

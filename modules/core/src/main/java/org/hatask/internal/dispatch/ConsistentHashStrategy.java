@@ -38,8 +38,7 @@ final class ConsistentHashStrategy implements Strategy {
     @Override
     public Scores scores(@Nullable String key, List<Node> candidates) {
         if (key == null) {
-            Scores shares = Scores.shares(
-                    candidates.stream().map(node -> (double) node.weight()).toList());
+            Scores shares = Scores.shares(candidates, Node::weight);
             return new Scores("share of the keys; add ?key=… to see which node gets a key", shares.values());
         }
         long hash = Rendezvous.hash(key);

@@ -172,15 +172,9 @@ public final class Dispatcher implements AutoCloseable {
             throws Throwable {
         while (true) {
             Step step = execution.next();
-            if (step instanceof Step.SendAttempt send) {
-                CompletableFuture<Outcome> pending = start(send, arguments);
+            if (step instanceof Step.NodeRequest request) {
                 execution.onOutcome(
-                        send.node(), normalize(send.node(), send.attempt(), await(send.attempt(), pending)));
-            } else if (step instanceof Step.QueryOutcome query) {
-                CompletableFuture<Outcome> pending =
-                        transport.queryOutcome(query.node(), query.attempt(), query.callId());
-                execution.onOutcome(
-                        query.node(), normalize(query.node(), query.attempt(), await(query.attempt(), pending)));
+                        request.node(), normalize(request, await(request.attempt(), start(request, arguments))));
             } else if (step instanceof Step.Wait wait) {
                 await(task, wait);
             } else if (step instanceof Step.Return finished) {
@@ -214,10 +208,11 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /** Converts an outcome to the form that the caller sees, which is the same for local and remote attempts. */
-    private Outcome normalize(Node node, Attempt attempt, Outcome outcome) {
-        if (!isSelf(node)) {
+    private Outcome normalize(Step.NodeRequest request, Outcome outcome) {
+        if (!isSelf(request.node())) {
             return outcome.decode();
         }
+        Attempt attempt = request.attempt();
         boolean timedOut = outcome instanceof Outcome.Unknown unknown
                 && unknown.timedOut()
                 && System.nanoTime() - attempt.deadlineNanos() >= 0;
@@ -325,9 +320,8 @@ public final class Dispatcher implements AutoCloseable {
         /** Runs steps until the call has finished or must wait. */
         void advance() {
             try {
-                boolean more = runStep();
-                while (more) {
-                    more = runStep();
+                while (runStep()) {
+                    // The outcome was available at once.
                 }
             } catch (RuntimeException | Error e) {
                 execution.abandon();
@@ -342,13 +336,8 @@ public final class Dispatcher implements AutoCloseable {
                 return false;
             }
             Step step = execution.next();
-            if (step instanceof Step.SendAttempt send) {
-                return awaitOutcome(send.node(), send.attempt(), start(send, arguments));
-            } else if (step instanceof Step.QueryOutcome query) {
-                return awaitOutcome(
-                        query.node(),
-                        query.attempt(),
-                        transport.queryOutcome(query.node(), query.attempt(), query.callId()));
+            if (step instanceof Step.NodeRequest request) {
+                return awaitOutcome(request, start(request, arguments));
             } else if (step instanceof Step.Wait wait) {
                 wakeUp(state, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
             } else if (step instanceof Step.Return finished) {
@@ -365,10 +354,10 @@ public final class Dispatcher implements AutoCloseable {
          * Arranges for the outcome to be processed. Returns true if the outcome is already available, as after a local
          * refusal.
          */
-        private boolean awaitOutcome(Node node, Attempt attempt, CompletableFuture<Outcome> pending) {
+        private boolean awaitOutcome(Step.NodeRequest request, CompletableFuture<Outcome> pending) {
             Outcome known = pending.isDone() && !pending.isCompletedExceptionally() ? pending.join() : null;
             if (known != null && !(known instanceof Outcome.Undecoded)) {
-                execution.onOutcome(node, normalize(node, attempt, known));
+                execution.onOutcome(request.node(), normalize(request, known));
                 return true;
             }
             boolean first = inFlight == null;
@@ -378,17 +367,16 @@ public final class Dispatcher implements AutoCloseable {
             } else {
                 cancelIfCancelled(); // The call may have been cancelled before inFlight was set.
             }
-            Outcome timedOut = timeoutOutcome(attempt);
+            Attempt attempt = request.attempt();
             pending.copy()
-                    .completeOnTimeout(timedOut, attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
-                    .whenCompleteAsync(
-                            (outcome, error) -> onOutcome(node, attempt, pending, outcome, error), this::resume);
+                    .completeOnTimeout(
+                            timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
+                    .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), this::resume);
             return false;
         }
 
         private void onOutcome(
-                Node node,
-                Attempt attempt,
+                Step.NodeRequest request,
                 CompletableFuture<Outcome> pending,
                 @Nullable Outcome outcome,
                 @Nullable Throwable error) {
@@ -399,7 +387,7 @@ public final class Dispatcher implements AutoCloseable {
                 return;
             }
             try {
-                execution.onOutcome(node, normalize(node, attempt, outcome));
+                execution.onOutcome(request.node(), normalize(request, outcome));
             } catch (RuntimeException | Error e) {
                 result.completeExceptionally(e);
             }
@@ -425,12 +413,15 @@ public final class Dispatcher implements AutoCloseable {
                 environment);
     }
 
-    private CompletableFuture<Outcome> start(Step.SendAttempt send, ValueCopier.ArgumentSnapshot arguments) {
-        Attempt attempt = send.attempt();
-        return isSelf(send.node())
+    private CompletableFuture<Outcome> start(Step.NodeRequest request, ValueCopier.ArgumentSnapshot arguments) {
+        Attempt attempt = request.attempt();
+        if (request instanceof Step.QueryOutcome query) {
+            return transport.queryOutcome(query.node(), attempt, query.callId());
+        }
+        return isSelf(request.node())
                 ? executor.submitLocal(
                         attempt, arguments, (read, call) -> copier.detectChanges(attempt.task(), read, call))
-                : loads.track(send.node(), transport.send(send.node(), attempt, arguments.serialized()));
+                : loads.track(request.node(), transport.send(request.node(), attempt, arguments.serialized()));
     }
 
     private boolean isSelf(Node node) {

@@ -372,9 +372,7 @@ final class Execution {
     }
 
     private List<Node> withoutBusy(List<Node> nodes) {
-        return busyUntil.isEmpty()
-                ? nodes
-                : nodes.stream().filter(node -> remainingBusyNanos(node) == 0).toList();
+        return busyUntil.isEmpty() ? nodes : RoleRouter.filter(nodes, node -> remainingBusyNanos(node) == 0);
     }
 
     /** Returns the time until a busy node may be tried again, or 0. */
@@ -393,9 +391,7 @@ final class Execution {
     private static List<Node> without(List<Node> nodes, Set<String> incarnations) {
         return incarnations.isEmpty()
                 ? nodes
-                : nodes.stream()
-                        .filter(node -> !incarnations.contains(node.incarnation()))
-                        .toList();
+                : RoleRouter.filter(nodes, node -> !incarnations.contains(node.incarnation()));
     }
 
     /**
@@ -435,7 +431,7 @@ final class Execution {
         if (!noCandidate) {
             long busyNanos =
                     capable.stream().mapToLong(this::remainingBusyNanos).min().orElse(0);
-            pause = max(roundPause(), Duration.ofNanos(busyNanos));
+            pause = Durations.max(roundPause(), Duration.ofNanos(busyNanos));
         }
         rounds++;
         lastRoundView = view;
@@ -443,7 +439,7 @@ final class Execution {
         Step.Obstacle obstacle = new Step.Obstacle(
                 searchingSince,
                 () -> refusal != null ? refusal : RoleRouter.describeNoCandidate(view, task.role(), partition(view)));
-        return new Step.Wait(view.changed(), min(pause, Duration.ofNanos(until - now)), obstacle);
+        return new Step.Wait(view.changed(), Durations.min(pause, Duration.ofNanos(until - now)), obstacle);
     }
 
     /**
@@ -459,15 +455,7 @@ final class Execution {
     }
 
     private Duration roundPause() {
-        return min(FIRST_ROUND_PAUSE.multipliedBy(1L << Math.min(rounds, 10)), LONGEST_ROUND_PAUSE);
-    }
-
-    private static Duration min(Duration a, Duration b) {
-        return a.compareTo(b) <= 0 ? a : b;
-    }
-
-    private static Duration max(Duration a, Duration b) {
-        return a.compareTo(b) >= 0 ? a : b;
+        return Durations.min(FIRST_ROUND_PAUSE.multipliedBy(1L << Math.min(rounds, 10)), LONGEST_ROUND_PAUSE);
     }
 
     /** Creates the error for candidates that can never execute the task, so that waiting would not help. */
@@ -487,15 +475,12 @@ final class Execution {
     }
 
     private HaException notAcceptedError(ClusterView view, boolean noCandidate, Duration waited) {
-        String call = "Task " + task + " (" + taskId + ") was not executed: ";
-        String after = " Waited " + Durations.format(waited) + ".";
-        if (noCandidate) {
-            String why = call + RoleRouter.describeNoCandidate(view, task.role(), partition(view)) + after;
-            return task.role() == Role.MASTER
-                    ? new NoMasterException(why, task.name(), taskId)
-                    : new NoNodeAvailableException(why, task.name(), taskId);
-        }
-        String why = call + "no node accepted the call. Last reason: " + lastObstacle + "." + after;
+
+        String reason = noCandidate
+                ? RoleRouter.describeNoCandidate(view, task.role(), partition(view))
+                : "no node accepted the call. Last reason: " + lastObstacle + ".";
+        String why = "Task " + task + " (" + taskId + ") was not executed: " + reason + " Waited "
+                + Durations.format(waited) + ".";
         if (onlyBusy) {
             return new TaskRejectedException(
                     depth == 0
@@ -710,7 +695,9 @@ final class Execution {
         } else {
             // All attempts on a lost node need a retry at the same moment, so they wait for the budget instead of
             // failing.
-            pause = environment.budget().reserve(min(environment.electionWait(), Duration.ofNanos(callDeadline - now)));
+            pause = environment
+                    .budget()
+                    .reserve(Durations.min(environment.electionWait(), Duration.ofNanos(callDeadline - now)));
             if (pause.isNegative()) {
                 failForExhaustedBudget(error);
                 return;

@@ -16,21 +16,8 @@ import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds an {@link Explanation} with the same rules as {@link Execution}, but without choosing a node. Thread-safe. */
-final class Explainer {
-
-    private final NodeChooser chooser;
-    private final NodeHealthGate healthGate;
-    private final RetryBudget budget;
-    private final LongSupplier nanoTime;
-    private final Clock clock;
-
-    Explainer(NodeChooser chooser, NodeHealthGate healthGate, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
-        this.chooser = chooser;
-        this.healthGate = healthGate;
-        this.budget = budget;
-        this.nanoTime = nanoTime;
-        this.clock = clock;
-    }
+record Explainer(
+        NodeChooser chooser, NodeHealthGate healthGate, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
 
     Explanation explain(ClusterView view, TaskDefinition task, @Nullable String key, DecisionLog log) {
         Map<String, String> excluded = new HashMap<>();

@@ -9,20 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Picks two nodes at random and chooses the one with fewer tasks in flight, or the first on a tie. The load of other
  * nodes is slightly out of date. If all nodes were compared, every caller would choose the same node.
+ *
+ * @param load returns the estimated number of tasks in flight on a node
+ * @param random returns a number from 0 (inclusive) to its argument (exclusive)
  */
-final class LeastActiveStrategy implements Strategy {
-
-    private final ToDoubleFunction<Node> load;
-    private final IntUnaryOperator random;
-
-    /**
-     * @param load returns the estimated number of tasks in flight on a node
-     * @param random returns a number from 0 (inclusive) to its argument (exclusive)
-     */
-    LeastActiveStrategy(ToDoubleFunction<Node> load, IntUnaryOperator random) {
-        this.load = load;
-        this.random = random;
-    }
+record LeastActiveStrategy(ToDoubleFunction<Node> load, IntUnaryOperator random) implements Strategy {
 
     @Override
     public Node choose(String task, @Nullable String key, List<Node> candidates) {

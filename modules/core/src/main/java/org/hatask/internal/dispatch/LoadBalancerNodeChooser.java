@@ -38,7 +38,8 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         }
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
         return current instanceof TaskLoadBalancer builtInBalancer
-                ? Optional.of(builtInBalancer.choose(task.balance().strategy(), task.name(), key, candidates))
+                ? Optional.of(
+                        builtInBalancer.strategies().choose(task.balance().strategy(), task.name(), key, candidates))
                 : chooseWithCustom(
                         current, new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn));
     }
@@ -58,7 +59,7 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
     public Ranking rank(TaskDefinition task, @Nullable String key, List<Node> candidates) {
         ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
         return current instanceof TaskLoadBalancer builtInBalancer
-                ? builtInBalancer.rank(task.balance().strategy(), key, candidates)
+                ? builtInBalancer.strategies().rank(task.balance().strategy(), key, candidates)
                 : Ranking.unknown(current.getClass().getName(), candidates);
     }
 }

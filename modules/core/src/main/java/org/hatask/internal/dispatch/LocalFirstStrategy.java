@@ -6,24 +6,14 @@ import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the calling node unless that node is busy or not a candidate. Otherwise delegates to a fallback strategy. */
-final class LocalFirstStrategy implements Strategy {
-
-    private final Predicate<Node> isSelf;
-    private final ToDoubleFunction<Node> load;
-    private final int busyThreshold;
-    private final Strategy fallback;
-
-    /**
-     * @param load returns the number of tasks in flight on a node
-     * @param busyThreshold the number of tasks in flight at which this node counts as busy
-     */
-    LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyThreshold, Strategy fallback) {
-        this.isSelf = isSelf;
-        this.load = load;
-        this.busyThreshold = busyThreshold;
-        this.fallback = fallback;
-    }
+/**
+ * Chooses the calling node unless that node is busy or not a candidate. Otherwise delegates to a fallback strategy.
+ *
+ * @param load returns the number of tasks in flight on a node
+ * @param busyThreshold the number of tasks in flight at which this node counts as busy
+ */
+record LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyThreshold, Strategy fallback)
+        implements Strategy {
 
     @Override
     public Node choose(String task, @Nullable String key, List<Node> candidates) {

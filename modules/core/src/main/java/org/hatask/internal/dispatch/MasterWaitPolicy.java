@@ -15,9 +15,7 @@ interface MasterWaitPolicy {
     /** The policy for elected masters: wait, unless this node is stopping and no other node can become master. */
     MasterWaitPolicy ELECTED = view -> {
         Node self = view.self();
-        boolean last = self.state() == NodeState.DRAINING
-                && view.masterNode().isEmpty()
-                && view.members().stream().noneMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
+        boolean last = self.state() == NodeState.DRAINING && view.masterNode().isEmpty() && !view.canAnotherNodeLead();
         return last ? Optional.of("This node is stopping, and no other node can become master.") : Optional.empty();
     };
 

@@ -52,11 +52,7 @@ public final class RetryBudget {
 
     /** Takes the credit for one retry. Returns false and counts a denial if there is not enough credit. */
     boolean tryAcquire() {
-        boolean acquired = acquireNow();
-        if (!acquired) {
-            deny();
-        }
-        return acquired;
+        return !reserve(Duration.ZERO).isNegative();
     }
 
     private synchronized boolean acquireNow() {

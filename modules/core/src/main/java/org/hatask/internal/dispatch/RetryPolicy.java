@@ -6,6 +6,7 @@ import java.util.List;
 import org.hatask.RemoteTaskException;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
+import org.hatask.internal.text.Durations;
 
 /** Decides whether a failed attempt is retried, and after which pause. Immutable. */
 public final class RetryPolicy {
@@ -20,16 +21,12 @@ public final class RetryPolicy {
 
     private static IntervalFunction pauses(RetrySettings settings) {
         // Resilience4j's interval functions require at least one millisecond.
-        Duration delay = max(settings.delay(), Duration.ofMillis(1));
-        Duration maxDelay = max(settings.maxDelay(), delay);
+        Duration delay = Durations.max(settings.delay(), Duration.ofMillis(1));
+        Duration maxDelay = Durations.max(settings.maxDelay(), delay);
         return settings.jitter() == 0
                 ? IntervalFunction.ofExponentialBackoff(delay, settings.multiplier(), maxDelay)
                 : IntervalFunction.ofExponentialRandomBackoff(
                         delay, settings.multiplier(), settings.jitter(), maxDelay);
-    }
-
-    private static Duration max(Duration a, Duration b) {
-        return a.compareTo(b) >= 0 ? a : b;
     }
 
     /** Returns whether another attempt is allowed after this number of attempts. */

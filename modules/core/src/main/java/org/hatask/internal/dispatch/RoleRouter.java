@@ -97,7 +97,7 @@ public final class RoleRouter {
     }
 
     /** Returns the same list if all nodes match. That is the usual case, and avoids an allocation in every call. */
-    private static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
+    static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
         List<Node> kept = null;
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
@@ -130,8 +130,7 @@ public final class RoleRouter {
         String members = view.members().stream()
                 .map(node -> node.id() + " " + (view.isMaster(node) ? "(master, " : "(worker, ")
                         + (node.acceptsTasks() ? node.state().toString() : "accepts no tasks") + ")")
-                .reduce((a, b) -> a + ", " + b)
-                .orElse("none");
+                .collect(Collectors.joining(", "));
         if (!partition.isCluster()) {
             if (view.master() != null && !view.assignment().groups().containsKey(partition.group())) {
                 return "Group " + partition.group()

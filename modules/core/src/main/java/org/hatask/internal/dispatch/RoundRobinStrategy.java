@@ -31,9 +31,4 @@ final class RoundRobinStrategy implements Strategy {
         }
         return candidates.get(Math.floorMod(turn.getAndIncrement(), candidates.size()));
     }
-
-    @Override
-    public Scores scores(@Nullable String key, List<Node> candidates) {
-        return Scores.shares(candidates.stream().map(node -> 1.0).toList());
-    }
 }

@@ -10,15 +10,22 @@ import org.jspecify.annotations.Nullable;
 /** The next action that an {@link Execution} requests from the {@link Dispatcher}. */
 sealed interface Step {
 
+    /** A step whose outcome the dispatcher must report to the execution. */
+    sealed interface NodeRequest extends Step {
+        Node node();
+
+        Attempt attempt();
+    }
+
     /** Send the attempt to the node, and report the outcome to the execution. */
-    record SendAttempt(Node node, Attempt attempt) implements Step {}
+    record SendAttempt(Node node, Attempt attempt) implements NodeRequest {}
 
     /**
      * Query the node for the outcome of an attempt that was already sent, and report the result to the execution.
      *
      * @param callId the id of the attempt on that node
      */
-    record QueryOutcome(Node node, Attempt attempt, long callId) implements Step {}
+    record QueryOutcome(Node node, Attempt attempt, long callId) implements NodeRequest {}
 
     /**
      * Wait, then request the next step.

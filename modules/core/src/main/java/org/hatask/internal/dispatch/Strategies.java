@@ -34,7 +34,7 @@ public final class Strategies {
         this.preferZone = preferZone;
         Strategy leastActive = new LeastActiveStrategy(loads::load, random);
         strategies.put(Balance.ROUND_ROBIN, new RoundRobinStrategy(random));
-        strategies.put(Balance.RANDOM, new RandomStrategy(random));
+        strategies.put(Balance.RANDOM, (task, key, nodes) -> nodes.get(random.applyAsInt(nodes.size())));
         strategies.put(Balance.WEIGHTED, new WeightedStrategy());
         strategies.put(Balance.LEAST_ACTIVE, leastActive);
         strategies.put(Balance.CONSISTENT_HASH, new ConsistentHashStrategy());
@@ -56,12 +56,7 @@ public final class Strategies {
         if (zone == null) {
             return candidates;
         }
-        List<Node> near = new ArrayList<>(candidates.size());
-        for (Node node : candidates) {
-            if (zone.equals(node.zone())) {
-                near.add(node);
-            }
-        }
+        List<Node> near = RoleRouter.filter(candidates, node -> zone.equals(node.zone()));
         return near.isEmpty() ? candidates : near;
     }
 

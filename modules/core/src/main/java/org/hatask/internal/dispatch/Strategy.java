@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +19,14 @@ interface Strategy {
 
     /**
      * Returns the values on which a choice would be based now, for the explain endpoint. Has no side effects.
+     * By default, all candidates get the same share of the calls.
      *
      * @param key the key of a call, or null for calls in general
      * @return one score for each candidate, in the order of the candidates
      */
-    Scores scores(@Nullable String key, List<Node> candidates);
+    default Scores scores(@Nullable String key, List<Node> candidates) {
+        return Scores.shares(candidates, node -> 1);
+    }
 
     /**
      * @param meaning a description of the scores
@@ -31,11 +35,11 @@ interface Strategy {
     record Scores(String meaning, List<Double> values) {
 
         /** Returns the weights as fractions of their sum. */
-        static Scores shares(List<Double> shares) {
-            double sum = shares.stream().mapToDouble(Double::doubleValue).sum();
+        static Scores shares(List<Node> nodes, ToDoubleFunction<Node> weight) {
+            double sum = nodes.stream().mapToDouble(weight).sum();
             return new Scores(
                     "share of the calls",
-                    shares.stream().map(share -> share / sum).toList());
+                    nodes.stream().map(node -> weight.applyAsDouble(node) / sum).toList());
         }
     }
 }

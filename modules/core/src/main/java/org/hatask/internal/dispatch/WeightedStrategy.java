@@ -53,7 +53,6 @@ final class WeightedStrategy implements Strategy {
 
     @Override
     public Scores scores(@Nullable String key, List<Node> candidates) {
-        return Scores.shares(
-                candidates.stream().map(node -> (double) node.weight()).toList());
+        return Scores.shares(candidates, Node::weight);
     }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,14 +75,10 @@ final class CallEstimates {
 
     private void markSlow(RunningAttempt attempt, Duration took) {
         slowCalls.add(CallKey.of(attempt));
-        slowTasks.merge(attempt.taskName(), took, CallEstimates::longer);
+        slowTasks.merge(attempt.taskName(), took, Durations::max);
         if (!initial.contains(attempt)) {
             slowAgain.add(attempt.taskName());
         }
-    }
-
-    private static Duration longer(Duration a, Duration b) {
-        return a.compareTo(b) >= 0 ? a : b;
     }
 
     Estimate estimate(RunningAttempt attempt) {
@@ -100,7 +97,7 @@ final class CallEstimates {
         Duration median = last == null ? null : last.sorted().percentile(50);
         Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
                 ? median
-                : longer(
+                : Durations.max(
                         finished == null ? defaultDuration : finished,
                         slowTasks.getOrDefault(call.task(), Duration.ZERO));
         // The first call of a task is often slow only because the JVM is cold.

@@ -1,8 +1,6 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +15,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,11 +40,11 @@ public final class Drains {
 
         /** Returns how long calls may be held only to spread partitions evenly. */
         public Duration rebalancingHold() {
-            return Collections.min(List.of(Duration.ofSeconds(3), electionWait.dividedBy(3)));
+            return Durations.min(Duration.ofSeconds(3), electionWait.dividedBy(3));
         }
 
         private Duration longestHold() {
-            return Collections.min(List.of(Duration.ofSeconds(12), electionWait.dividedBy(2)));
+            return Durations.min(Duration.ofSeconds(12), electionWait.dividedBy(2));
         }
     }
 

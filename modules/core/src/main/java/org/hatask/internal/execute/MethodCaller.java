@@ -10,10 +10,14 @@ import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
+import org.hatask.internal.execute.TaskObserver.RunObserver;
 import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
 
 /**
  * Calls the method of an admitted attempt, waits for the future if the method returns one, and determines the outcome.
@@ -64,7 +68,7 @@ final class MethodCaller {
             returned = call(entry, body);
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
-            returned = new MethodResult(TaskObserver.RunObserver.NONE, null, e, entry.stopReason());
+            returned = new MethodResult(RunObserver.NONE, null, e, entry.stopReason());
         } finally {
             entry.detachThread();
             threadState.clear();
@@ -74,11 +78,7 @@ final class MethodCaller {
                 && returned.result() instanceof CompletableFuture<?> future) {
             finishWhenComplete(entry, startNanos, future, returned);
         } else {
-            finish(
-                    entry,
-                    startNanos,
-                    outcome(entry, returned.stop(), returned.result(), returned.error()),
-                    returned.observed());
+            finish(entry, startNanos, returned);
         }
     }
 
@@ -96,42 +96,53 @@ final class MethodCaller {
      * The observer of a method, its result or exception, and why the attempt was stopped before the method finished.
      */
     private record MethodResult(
-            TaskObserver.RunObserver observed,
+            RunObserver observed,
             @Nullable Object result,
             @Nullable Throwable error,
-            RunningAttempt.@Nullable StopCause stop) {}
+            @Nullable StopCause stop) {}
 
     /**
      * Calls the method. Scopes that observers open on the thread, such as a trace, are closed when the method returns.
      */
     private MethodResult call(RunningAttempt entry, Callable<@Nullable Object> body) {
         Attempt attempt = entry.details();
-        TaskObserver.RunObserver observed = observer.runStarted(attempt, origin(entry));
+        RunObserver observed = observer.runStarted(attempt, origin(entry));
         Object result = null;
         Throwable error = null;
         try {
             if (!attempt.callerContext().isEmpty()) {
                 callerContext.restore(attempt.callerContext());
             }
-            LogContext.put(attempt);
+            putLogContext(attempt);
             result = TaskContext.callWith(entry, body);
         } catch (Throwable e) {
             error = e;
         }
-        RunningAttempt.StopCause stop = entry.stopReasonAtFinish(error != null);
+        StopCause stop = entry.stopReasonAtFinish(error != null);
         HeapGuard.awaitAvailable(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
         return new MethodResult(observed, result, error, stop);
     }
 
-    private void finish(RunningAttempt entry, long startNanos, Outcome original, TaskObserver.RunObserver observed) {
+    /** Puts the identifiers of the attempt into the task's log lines. {@link ThreadState#clear} removes them after the attempt. */
+    private static void putLogContext(Attempt attempt) {
+        MDC.put("ha.task.name", attempt.task().name());
+        MDC.put("ha.task.id", attempt.taskId());
+        MDC.put("ha.task.attempt", attempt.number() == 1 ? "1" : Integer.toString(attempt.number()));
+        if (attempt.epoch() != 0) {
+            MDC.put("ha.epoch", Long.toString(attempt.epoch()));
+        }
+    }
+
+    private void finish(RunningAttempt entry, long startNanos, MethodResult returned) {
+        Outcome original = outcome(entry, returned.stop(), returned.result(), returned.error());
         long now = nanoTime.getAsLong();
         long took = now - startNanos;
         Outcome outcome = dropIfLate(entry, original, now);
-        if (outcome instanceof Outcome.Failed failed && origin(entry) == TaskObserver.AttemptOrigin.REMOTE) {
+        if (outcome instanceof Outcome.Failed failed && origin(entry) == AttemptOrigin.REMOTE) {
             logFailure(entry.details(), failed);
         }
-        observed.finished(outcome, took);
+        returned.observed().finished(outcome, took);
         listener.finished(entry, outcome, took);
     }
 
@@ -146,13 +157,11 @@ final class MethodCaller {
                 trace.length == 0 ? "an unknown location" : trace[0]);
     }
 
-    private TaskObserver.AttemptOrigin origin(RunningAttempt entry) {
+    private AttemptOrigin origin(RunningAttempt entry) {
         if (entry.isDurable()) {
-            return TaskObserver.AttemptOrigin.DURABLE;
+            return AttemptOrigin.DURABLE;
         }
-        return entry.details().callerNode().equals(self.get().id())
-                ? TaskObserver.AttemptOrigin.LOCAL
-                : TaskObserver.AttemptOrigin.REMOTE;
+        return entry.details().callerNode().equals(self.get().id()) ? AttemptOrigin.LOCAL : AttemptOrigin.REMOTE;
     }
 
     /** Finishes the attempt when the returned future completes. Stopping the attempt cancels the future. */
@@ -162,13 +171,10 @@ final class MethodCaller {
         entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
         future.whenComplete((value, error) -> {
             try {
-                RunningAttempt.StopCause stop =
-                        doneOnReturn ? returned.stop() : entry.stopReasonAtFinish(error != null);
-                finish(
-                        entry,
-                        startNanos,
-                        outcome(entry, stop, value, error == null ? null : unwrap(error)),
-                        returned.observed());
+                StopCause stop = doneOnReturn ? returned.stop() : entry.stopReasonAtFinish(error != null);
+                Throwable cause =
+                        error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+                finish(entry, startNanos, new MethodResult(returned.observed(), value, cause, stop));
             } catch (RuntimeException | Error e) {
                 entry.recordEngineError(e);
             }
@@ -184,19 +190,12 @@ final class MethodCaller {
         }
     }
 
-    private static Throwable unwrap(Throwable error) {
-        return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-    }
-
     /**
      * A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work
      * unfinished.
      */
     private Outcome outcome(
-            RunningAttempt entry,
-            RunningAttempt.@Nullable StopCause stop,
-            @Nullable Object result,
-            @Nullable Throwable error) {
+            RunningAttempt entry, @Nullable StopCause stop, @Nullable Object result, @Nullable Throwable error) {
         Attempt attempt = entry.details();
         // A task that fills the heap causes the loss of a lease itself, and must not move from node to node for ever.
         if (stop == null || error instanceof OutOfMemoryError) {

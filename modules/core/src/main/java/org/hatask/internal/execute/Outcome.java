@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -66,7 +67,11 @@ public sealed interface Outcome {
 
         /** Creates the outcome for an exception that was thrown in this process. */
         public static Failed of(Throwable error) {
-            return new Failed(error, TypeNames.of(error));
+            List<String> names = new ArrayList<>();
+            for (Class<?> type = error.getClass(); type != null && type != Object.class; type = type.getSuperclass()) {
+                names.add(type.getName());
+            }
+            return new Failed(error, names);
         }
 
         /** Returns whether the exception or one of its causes has this type. */

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -119,8 +118,8 @@ public final class TaskDefinitionFactory {
         Class<?> beanClass = ClassUtils.getUserClass(anyClass);
         Map<Method, TaskDefinition> tasks = new LinkedHashMap<>();
         annotatedMethods(beanClass)
-                .forEach(
-                        (method, annotation) -> tasks.put(method, definition(beanName, beanClass, method, annotation)));
+                .forEach((method, found) ->
+                        tasks.put(method, new TaskMethod(beanName, beanClass, method, found).definition()));
         return tasks;
     }
 
@@ -192,461 +191,446 @@ public final class TaskDefinitionFactory {
                 || type.getName().startsWith("org.springframework.");
     }
 
-    private TaskDefinition definition(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
-        String where = "Method " + describe(method) + " of bean '" + beanName + "'";
-        checkInterceptable(where, beanClass, method);
-        checkNotAsync(where, beanClass, method);
-        checkReactive(where, method);
-        HaTask annotation = found.annotation();
-        String name = name(beanName, method, found);
-        if (!OneLine.isClean(name)) {
-            throw new InvalidTaskException(
-                    where + " has a control character in its task name '" + OneLine.of(name) + "'.",
-                    "Set @HaTask(name) to a name without line breaks and invisible characters.");
-        }
-        TaskOverride override = overrides.getOrDefault(name, TaskOverride.NONE);
-        RetrySettings retry = retry(where, name, annotation.retry(), override.retry());
-        Role role = roles.apply(override.role() != null ? override.role() : annotation.role());
-        Delivery delivery = delivery(where, name, method, annotation, override);
-        String group = group(where, name, method, role, annotation, override);
-        OffRole offRole = override.offRole() != null ? override.offRole() : annotation.offRole();
-        List<Type> parameters = parameterTypes(where, beanClass, method);
-        boolean async = CompletableFuture.class == method.getReturnType() || Mono.class == method.getReturnType();
-        Type result = resultType(where, beanClass, method, async);
-        Duration ownTimeout = resolveDuration(where, name, "timeout", override.timeout(), annotation.timeout());
-        Duration ownSlowAfter =
-                resolveDuration(where, name, "slow-after", override.slowAfter(), annotation.slowAfter());
-        Set<Scheduled> schedules = schedules(method);
-        return new TaskDefinition(
-                name,
-                formerNames(where, method, found, override),
-                beanName,
-                method,
-                role,
-                group,
-                retry,
-                or(override.onNodeLoss(), annotation.onNodeLoss()),
-                or(ownTimeout, defaults.timeout()),
-                or(ownSlowAfter, defaultSlowAfter(ownTimeout)),
-                new TaskDefinition.RunLimits(
-                        or(ownTimeout, TaskDefinition.NO_LIMIT), or(ownSlowAfter, TaskDefinition.NO_LIMIT)),
-                false,
-                offRole,
-                delivery,
-                group.isEmpty()
-                        ? balance(where, name, method, role, delivery, annotation, override)
-                        : new BalanceSettings(defaultBalance, partitionKey(where, method, group)),
-                !schedules.isEmpty(),
-                timings(where, schedules),
-                initialDelay(where, schedules),
-                or(override.misfire(), annotation.misfire()),
-                async,
-                parameters,
-                result,
-                signature(parameters, result));
-    }
+    /** One annotated method, from which a definition is built. */
+    private final class TaskMethod {
 
-    private static void checkInterceptable(String where, Class<?> beanClass, Method method) {
-        int modifiers = method.getModifiers();
-        String kind = Modifier.isPrivate(modifiers)
-                ? "private"
-                : Modifier.isStatic(modifiers) ? "static" : Modifier.isFinal(modifiers) ? "final" : null;
-        if (kind != null) {
-            throw new InvalidTaskException(
-                    where + " is annotated with @HaTask but is " + kind + ", so calls cannot be intercepted.",
-                    "Make the method public, and neither static nor final.");
-        }
-        if (Modifier.isFinal(beanClass.getModifiers()) && beanClass.getInterfaces().length == 0) {
-            throw new InvalidTaskException(
-                    where + " is annotated with @HaTask but its class is final, so calls cannot be intercepted.",
-                    "Remove 'final' from class " + beanClass.getName()
-                            + " (a record is final, too), or let it implement an interface with the method.");
-        }
-    }
+        private final String beanName;
+        private final Class<?> beanClass;
+        private final Method method;
+        private final HaTask annotation;
+        private final boolean onMethod;
+        private final String name;
+        private final TaskOverride override;
+        private final Set<Scheduled> schedules;
 
-    /**
-     * An {@code @Async} proxy would move the execution to a thread without the invoker's marker, which would dispatch
-     * the call again.
-     */
-    private static void checkNotAsync(String where, Class<?> beanClass, Method method) {
-        if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
-                || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)) {
-            throw new InvalidTaskException(
-                    where + " is annotated with @HaTask and with @Async.",
-                    "Remove @Async and let the method return a CompletableFuture, so that callers do not block.");
-        }
-    }
+        /** Names the method and its bean in error messages. */
+        private final String where;
 
-    /**
-     * A stream would have to stay open between two nodes. A scheduled {@code Mono} is rejected because Spring
-     * subscribes to the {@code Mono} itself.
-     */
-    private static void checkReactive(String where, Method method) {
-        Class<?> result = method.getReturnType();
-        if (result != Mono.class && Publisher.class.isAssignableFrom(result)) {
-            throw new InvalidTaskException(
-                    where + " returns " + result.getName() + ", but a stream cannot be sent to another node.",
-                    "Return a Mono instead, such as flux.collectList().");
+        TaskMethod(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
+            this.beanName = beanName;
+            this.beanClass = beanClass;
+            this.method = method;
+            this.annotation = found.annotation();
+            this.onMethod = found.onMethod();
+            String declared = placeholders.apply(annotation.name());
+            String prefix = declared.isBlank() ? beanName : declared;
+            this.name = onMethod && !declared.isBlank() ? declared : prefix + "." + method.getName();
+            this.override = overrides.getOrDefault(name, TaskOverride.NONE);
+            this.schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
+            this.where = "Method " + describe() + " of bean '" + beanName + "'";
         }
-        if (result == Mono.class && !schedules(method).isEmpty()) {
-            throw new InvalidTaskException(
-                    where + " is annotated with @HaTask and with @Scheduled but returns a Mono.",
-                    "Let the scheduled method return void, and call mono.block() inside the method.");
-        }
-    }
 
-    private static Set<Scheduled> schedules(Method method) {
-        return AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
-    }
-
-    /**
-     * Returns the timings for a stored schedule. Returns none if the method fires only once or more than once per
-     * second; Spring's scheduler on the master then fires the task.
-     */
-    private List<Timing> timings(String where, Set<Scheduled> schedules) {
-        List<Timing> timings = new ArrayList<>();
-        for (Scheduled schedule : schedules) {
-            String cron = placeholders.apply(schedule.cron());
-            Duration rate =
-                    resolveDuration(where, schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
-            Duration delay =
-                    resolveDuration(where, schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
-            Duration pause = rate != null ? rate : delay;
-            if (cron.isBlank() && (pause == null || pause.compareTo(Timing.SHORTEST) < 0)) {
-                return List.of();
+        TaskDefinition definition() {
+            checkInterceptable();
+            checkNotAsync();
+            checkReactive();
+            if (!OneLine.isClean(name)) {
+                throw invalid(
+                        "has a control character in its task name '" + OneLine.of(name) + "'.",
+                        "Set @HaTask(name) to a name without line breaks and invisible characters.");
             }
-            if (pause != null) {
-                timings.add(new Timing(null, null, rate, rate != null ? null : delay));
-            } else if (!cron.equals(Scheduled.CRON_DISABLED)) {
-                timings.add(cron(where, cron, placeholders.apply(schedule.zone())));
+            RetrySettings retry = retry();
+            Role role = roles.apply(or(override.role(), annotation.role()));
+            Delivery delivery = delivery();
+            String group = group(role);
+            OffRole offRole = or(override.offRole(), annotation.offRole());
+            List<Type> parameters = parameterTypes();
+            boolean async = CompletableFuture.class == method.getReturnType() || Mono.class == method.getReturnType();
+            Type result = resultType(async);
+            Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
+            Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
+            return new TaskDefinition(
+                    name,
+                    formerNames(),
+                    beanName,
+                    method,
+                    role,
+                    group,
+                    retry,
+                    or(override.onNodeLoss(), annotation.onNodeLoss()),
+                    or(ownTimeout, defaults.timeout()),
+                    or(ownSlowAfter, defaultSlowAfter(ownTimeout)),
+                    new TaskDefinition.RunLimits(
+                            or(ownTimeout, TaskDefinition.NO_LIMIT), or(ownSlowAfter, TaskDefinition.NO_LIMIT)),
+                    false,
+                    offRole,
+                    delivery,
+                    group.isEmpty()
+                            ? balance(role, delivery)
+                            : new BalanceSettings(defaultBalance, partitionKey(group)),
+                    !schedules.isEmpty(),
+                    timings(),
+                    initialDelay(),
+                    or(override.misfire(), annotation.misfire()),
+                    async,
+                    parameters,
+                    result,
+                    signature(parameters, result));
+        }
+
+        private void checkInterceptable() {
+            int modifiers = method.getModifiers();
+            String kind = Modifier.isPrivate(modifiers)
+                    ? "private"
+                    : Modifier.isStatic(modifiers) ? "static" : Modifier.isFinal(modifiers) ? "final" : null;
+            if (kind != null) {
+                throw invalid(
+                        "is annotated with @HaTask but is " + kind + ", so calls cannot be intercepted.",
+                        "Make the method public, and neither static nor final.");
+            }
+            if (Modifier.isFinal(beanClass.getModifiers()) && beanClass.getInterfaces().length == 0) {
+                throw invalid(
+                        "is annotated with @HaTask but its class is final, so calls cannot be intercepted.",
+                        "Remove 'final' from class " + beanClass.getName()
+                                + " (a record is final, too), or let it implement an interface with the method.");
             }
         }
-        return timings;
-    }
 
-    private static Timing cron(String where, String cron, String zone) {
-        try {
-            CronExpression.parse(cron);
-            return new Timing(cron, zone.isBlank() ? null : ZoneId.of(zone), null, null);
-        } catch (IllegalArgumentException | DateTimeException e) {
-            throw new InvalidTaskException(
-                    where + " has an invalid schedule: " + e.getMessage() + ".",
-                    "Use the form @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\")."
-                            + " The fields are second, minute, hour, day, month and weekday.");
+        /**
+         * An {@code @Async} proxy would move the execution to a thread without the invoker's marker, which would dispatch
+         * the call again.
+         */
+        private void checkNotAsync() {
+            if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                    || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)) {
+                throw invalid(
+                        "is annotated with @HaTask and with @Async.",
+                        "Remove @Async and let the method return a CompletableFuture, so that callers do not block.");
+            }
         }
-    }
 
-    private Duration initialDelay(String where, Set<Scheduled> schedules) {
-        return schedules.stream()
-                .map(schedule -> resolveDuration(
-                        where, schedule.initialDelayString(), schedule.initialDelay(), schedule.timeUnit()))
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(Duration.ZERO);
-    }
-
-    /** Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set. */
-    private @Nullable Duration resolveDuration(String where, String text, long number, TimeUnit unit) {
-        String declared = placeholders.apply(text);
-        if (declared.isBlank()) {
-            return number < 0 ? null : Duration.of(number, unit.toChronoUnit());
+        /**
+         * A stream would have to stay open between two nodes. A scheduled {@code Mono} is rejected because Spring
+         * subscribes to the {@code Mono} itself.
+         */
+        private void checkReactive() {
+            Class<?> result = method.getReturnType();
+            if (result != Mono.class && Publisher.class.isAssignableFrom(result)) {
+                throw invalid(
+                        "returns " + result.getName() + ", but a stream cannot be sent to another node.",
+                        "Return a Mono instead, such as flux.collectList().");
+            }
+            if (result == Mono.class && !schedules.isEmpty()) {
+                throw invalid(
+                        "is annotated with @HaTask and with @Scheduled but returns a Mono.",
+                        "Let the scheduled method return void, and call mono.block() inside the method.");
+            }
         }
-        try {
-            return DurationFormatterUtils.detectAndParse(
-                    declared, DurationFormat.Unit.fromChronoUnit(unit.toChronoUnit()));
-        } catch (IllegalArgumentException e) {
-            throw new InvalidTaskException(
-                    where + " has an invalid schedule: '" + declared + "' is not a duration.",
-                    "Use a value such as 500ms, 30s or 10m.");
+
+        /**
+         * Returns the timings for a stored schedule. Returns none if the method fires only once or more than once per
+         * second; Spring's scheduler on the master then fires the task.
+         */
+        private List<Timing> timings() {
+            List<Timing> timings = new ArrayList<>();
+            for (Scheduled schedule : schedules) {
+                String cron = placeholders.apply(schedule.cron());
+                Duration rate = resolveDuration(schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
+                Duration delay =
+                        resolveDuration(schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
+                Duration pause = rate != null ? rate : delay;
+                if (cron.isBlank() && (pause == null || pause.compareTo(Timing.SHORTEST) < 0)) {
+                    return List.of();
+                }
+                if (pause != null) {
+                    timings.add(new Timing(null, null, rate, rate != null ? null : delay));
+                } else if (!cron.equals(Scheduled.CRON_DISABLED)) {
+                    timings.add(cron(cron, placeholders.apply(schedule.zone())));
+                }
+            }
+            return timings;
         }
-    }
 
-    private String name(String beanName, Method method, FoundAnnotation found) {
-        String declared = placeholders.apply(found.annotation().name());
-        if (declared.isBlank()) {
-            return beanName + "." + method.getName();
+        private Timing cron(String cron, String zone) {
+            try {
+                CronExpression.parse(cron);
+                return new Timing(cron, zone.isBlank() ? null : ZoneId.of(zone), null, null);
+            } catch (IllegalArgumentException | DateTimeException e) {
+                throw invalid(
+                        "has an invalid schedule: " + e.getMessage() + ".",
+                        "Use the form @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\")."
+                                + " The fields are second, minute, hour, day, month and weekday.");
+            }
         }
-        return found.onMethod() ? declared : declared + "." + method.getName();
-    }
 
-    private List<String> formerNames(String where, Method method, FoundAnnotation found, TaskOverride override) {
-        List<String> configured = override.formerNames();
-        List<String> declared = configured != null
-                ? configured
-                : Stream.of(found.annotation().formerNames()).map(placeholders).toList();
-        if (declared.stream().anyMatch(String::isBlank)) {
-            throw new InvalidTaskException(
-                    where + " has an empty former name.",
-                    "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
+        private Duration initialDelay() {
+            return schedules.stream()
+                    .map(schedule -> resolveDuration(
+                            schedule.initialDelayString(), schedule.initialDelay(), schedule.timeUnit()))
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse(Duration.ZERO);
         }
-        String suffix = configured != null || found.onMethod() ? "" : "." + method.getName();
-        return declared.stream().map(former -> former + suffix).toList();
-    }
 
-    /** A long timeout implies a long-running task, whose calls must not mark their node as slow. */
-    private Duration defaultSlowAfter(@Nullable Duration ownTimeout) {
-        return ownTimeout != null && ownTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
-                ? Collections.max(List.of(defaults.slowAfter(), ownTimeout.dividedBy(2)))
-                : defaults.slowAfter();
-    }
-
-    /** Returns the duration that the task declares, or null if it declares none. */
-    private @Nullable Duration resolveDuration(
-            String where, String name, String attribute, @Nullable Duration override, String annotated) {
-        Duration time = override;
-        if (time == null) {
-            String declared = placeholders.apply(annotated);
+        /** Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set. */
+        private @Nullable Duration resolveDuration(String text, long number, TimeUnit unit) {
+            String declared = placeholders.apply(text);
             if (declared.isBlank()) {
-                return null;
+                return number < 0 ? null : Duration.of(number, unit.toChronoUnit());
             }
-            time = parseDuration(where, attribute, declared);
+            try {
+                return DurationFormatterUtils.detectAndParse(
+                        declared, DurationFormat.Unit.fromChronoUnit(unit.toChronoUnit()));
+            } catch (IllegalArgumentException e) {
+                throw invalid(
+                        "has an invalid schedule: '" + declared + "' is not a duration.",
+                        "Use a value such as 500ms, 30s or 10m.");
+            }
         }
-        check(
-                where,
-                name,
-                attribute,
-                time,
-                !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
-                "more than zero and less than 290 years");
-        return Collections.min(List.of(time, TaskDefinition.NO_LIMIT));
-    }
 
-    /**
-     * Returns the task's group, or an empty string for the master of the cluster. An empty group in the configuration
-     * overrides the annotation.
-     */
-    private String group(
-            String where, String name, Method method, Role role, HaTask annotation, TaskOverride override) {
-        String group = override.group() != null ? override.group() : placeholders.apply(annotation.group());
-        boolean hasKey = BalanceSettings.keyParameter(where, method, MasterKey.class) != BalanceSettings.NO_KEY;
-        if (group.isEmpty()) {
-            if (hasKey && override.group() == null) {
-                throw new InvalidTaskException(
-                        where + " has a parameter with @MasterKey but no group.",
-                        "Set a group, such as @HaTask(role = MASTER, group = \"accounts\"), and set"
-                                + " ha.groups.accounts.partitions=64.");
+        private List<String> formerNames() {
+            List<String> configured = override.formerNames();
+            List<String> declared = configured != null
+                    ? configured
+                    : Stream.of(annotation.formerNames()).map(placeholders).toList();
+            if (declared.stream().anyMatch(String::isBlank)) {
+                throw invalid(
+                        "has an empty former name.",
+                        "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
+            }
+            String suffix = configured != null || onMethod ? "" : "." + method.getName();
+            return declared.stream().map(former -> former + suffix).toList();
+        }
+
+        /** A long timeout implies a long-running task, whose calls must not mark their node as slow. */
+        private Duration defaultSlowAfter(@Nullable Duration ownTimeout) {
+            return ownTimeout != null && ownTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
+                    ? Durations.max(defaults.slowAfter(), ownTimeout.dividedBy(2))
+                    : defaults.slowAfter();
+        }
+
+        /** Returns the duration that the task declares, or null if it declares none. */
+        private @Nullable Duration resolveDuration(String attribute, @Nullable Duration configured, String annotated) {
+            Duration time = configured;
+            if (time == null) {
+                String declared = placeholders.apply(annotated);
+                if (declared.isBlank()) {
+                    return null;
+                }
+                time = parseDuration(attribute, declared);
+            }
+            check(
+                    attribute,
+                    time,
+                    !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
+                    "more than zero and less than 290 years");
+            return Durations.min(time, TaskDefinition.NO_LIMIT);
+        }
+
+        /**
+         * Returns the task's group, or an empty string for the master of the cluster. An empty group in the configuration
+         * overrides the annotation.
+         */
+        private String group(Role role) {
+            String group = override.group() != null ? override.group() : placeholders.apply(annotation.group());
+            boolean hasKey = BalanceSettings.keyParameter(where, method, MasterKey.class) != BalanceSettings.NO_KEY;
+            if (group.isEmpty()) {
+                if (hasKey && override.group() == null) {
+                    throw invalid(
+                            "has a parameter with @MasterKey but no group.",
+                            "Set a group, such as @HaTask(role = MASTER, group = \"accounts\"), and set"
+                                    + " ha.groups.accounts.partitions=64.");
+                }
+                return group;
+            }
+            if (role != Role.MASTER) {
+                throw invalid(
+                        "has the group '" + group + "', which requires the role MASTER, but has the role " + role + ".",
+                        "Remove the group, or set role = MASTER in the annotation or with ha.tasks.\"[" + name
+                                + "]\".role.");
+            }
+            if (!GROUP.matcher(group).matches()) {
+                throw invalid(
+                        "has the invalid group name '" + group + "'.",
+                        "Use up to 50 letters, digits, dots, hyphens and underscores.");
+            }
+            if (partitions == null) {
+                return "";
+            }
+            if (hasKey && !partitions.containsKey(group)) {
+                throw invalid(
+                        "has a parameter with @MasterKey, but the number of partitions of group '" + group
+                                + "' is not set.",
+                        "Set ha.groups." + group
+                                + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
+            }
+            int partitionCount = partitions.getOrDefault(group, 1);
+            boolean isStored =
+                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE || !schedules.isEmpty();
+            if (partitionCount > 1 && (!hasKey || isStored)) {
+                throw invalid(
+                        "has the group '" + group + "' with " + partitionCount + " partitions, but "
+                                + (hasKey ? "is durable or scheduled." : "no parameter selects the partition."),
+                        hasKey
+                                ? "Move the group and the key to a second task with delivery = DIRECT, and call that task from"
+                                        + " this method."
+                                : "Annotate the key parameter with @MasterKey, or use another group.");
             }
             return group;
         }
-        if (role != Role.MASTER) {
-            throw new InvalidTaskException(
-                    where + " has the group '" + group + "', which requires the role MASTER, but has the role " + role
-                            + ".",
-                    "Remove the group, or set role = MASTER in the annotation or with ha.tasks.\"[" + name
-                            + "]\".role.");
-        }
-        if (!GROUP.matcher(group).matches()) {
-            throw new InvalidTaskException(
-                    where + " has the invalid group name '" + group + "'.",
-                    "Use up to 50 letters, digits, dots, hyphens and underscores.");
-        }
-        if (partitions == null) {
-            return "";
-        }
-        if (hasKey && !partitions.containsKey(group)) {
-            throw new InvalidTaskException(
-                    where + " has a parameter with @MasterKey, but the number of partitions of group '" + group
-                            + "' is not set.",
-                    "Set ha.groups." + group
-                            + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
-        }
-        int partitionCount = partitions.getOrDefault(group, 1);
-        boolean isStored = or(override.delivery(), annotation.delivery()) == Delivery.DURABLE
-                || !schedules(method).isEmpty();
-        if (partitionCount > 1 && (!hasKey || isStored)) {
-            throw new InvalidTaskException(
-                    where + " has the group '" + group + "' with " + partitionCount + " partitions, but "
-                            + (hasKey ? "is durable or scheduled." : "no parameter selects the partition."),
-                    hasKey
-                            ? "Move the group and the key to a second task with delivery = DIRECT, and call that task from"
-                                    + " this method."
-                            : "Annotate the key parameter with @MasterKey, or use another group.");
-        }
-        return group;
-    }
 
-    /**
-     * The caller of a durable task cannot block for a value, because the task may finish long after the caller has
-     * stopped.
-     */
-    private static Delivery delivery(
-            String where, String name, Method method, HaTask annotation, TaskOverride override) {
-        Delivery delivery = or(override.delivery(), annotation.delivery());
-        Class<?> result = method.getReturnType();
-        if (delivery == Delivery.DURABLE && result != void.class && result != CompletableFuture.class) {
-            throw new InvalidTaskException(
-                    where + " is a durable task but returns " + result.getName() + ".",
-                    "Return void or a CompletableFuture of the value, or remove delivery = DURABLE (or ha.tasks.\"["
-                            + name + "]\".delivery).");
+        /**
+         * The caller of a durable task cannot block for a value, because the task may finish long after the caller has
+         * stopped.
+         */
+        private Delivery delivery() {
+            Delivery delivery = or(override.delivery(), annotation.delivery());
+            Class<?> result = method.getReturnType();
+            if (delivery == Delivery.DURABLE && result != void.class && result != CompletableFuture.class) {
+                throw invalid(
+                        "is a durable task but returns " + result.getName() + ".",
+                        "Return void or a CompletableFuture of the value, or remove delivery = DURABLE (or ha.tasks.\"["
+                                + name + "]\".delivery).");
+            }
+            return delivery;
         }
-        return delivery;
-    }
 
-    /**
-     * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does.
-     */
-    private int partitionKey(String where, Method method, String group) {
-        return partitions != null && partitions.getOrDefault(group, 1) > 1
-                ? BalanceSettings.keyParameter(where, method, MasterKey.class)
-                : BalanceSettings.NO_KEY;
-    }
+        /**
+         * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does.
+         */
+        private int partitionKey(String group) {
+            return partitions != null && partitions.getOrDefault(group, 1) > 1
+                    ? BalanceSettings.keyParameter(where, method, MasterKey.class)
+                    : BalanceSettings.NO_KEY;
+        }
 
-    private BalanceSettings balance(
-            String where,
-            String name,
-            Method method,
-            Role role,
-            Delivery delivery,
-            HaTask annotation,
-            TaskOverride override) {
-        Balance declared = or(override.balance(), annotation.balance());
-        Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
-        int keyParameter = BalanceSettings.keyParameter(where, method, BalanceKey.class);
-        if (delivery == Delivery.DURABLE) {
-            checkNotBalanced(where, name, declared, keyParameter);
+        private BalanceSettings balance(Role role, Delivery delivery) {
+            Balance declared = or(override.balance(), annotation.balance());
+            Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
+            int keyParameter = BalanceSettings.keyParameter(where, method, BalanceKey.class);
+            if (delivery == Delivery.DURABLE) {
+                checkNotBalanced(declared, keyParameter);
+                return new BalanceSettings(balance, keyParameter);
+            }
+            if (balance == Balance.CONSISTENT_HASH
+                    && keyParameter == BalanceSettings.NO_KEY
+                    && (role != Role.MASTER || declared == balance)) {
+                throw invalid(
+                        "is balanced by consistent hash but has no key parameter.",
+                        "Annotate the key parameter with @BalanceKey, or choose another strategy with"
+                                + " @HaTask(balance = …), ha.tasks.\"[" + name + "]\".balance or ha.dispatch.balance.");
+            }
             return new BalanceSettings(balance, keyParameter);
         }
-        if (balance == Balance.CONSISTENT_HASH
-                && keyParameter == BalanceSettings.NO_KEY
-                && (role != Role.MASTER || declared == balance)) {
-            throw new InvalidTaskException(
-                    where + " is balanced by consistent hash but has no key parameter.",
-                    "Annotate the key parameter with @BalanceKey, or choose another strategy with"
-                            + " @HaTask(balance = …), ha.tasks.\"[" + name + "]\".balance or ha.dispatch.balance.");
-        }
-        return new BalanceSettings(balance, keyParameter);
-    }
 
-    /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
-    private static void checkNotBalanced(String where, String name, Balance declared, int keyParameter) {
-        if (declared != Balance.DEFAULT) {
-            throw new InvalidTaskException(
-                    where + " is a durable task with balance = " + declared
-                            + ", but durable tasks are not balanced: each node claims tasks when it has free slots.",
-                    "Remove balance from @HaTask (or ha.tasks.\"[" + name
-                            + "]\".balance), or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+        /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
+        private void checkNotBalanced(Balance declared, int keyParameter) {
+            if (declared != Balance.DEFAULT) {
+                throw invalid(
+                        "is a durable task with balance = " + declared
+                                + ", but durable tasks are not balanced: each node claims tasks when it has free slots.",
+                        "Remove balance from @HaTask (or ha.tasks.\"[" + name
+                                + "]\".balance), or remove delivery = DURABLE (or ha.tasks.\"[" + name
+                                + "]\".delivery).");
+            }
+            if (keyParameter != BalanceSettings.NO_KEY) {
+                throw new InvalidTaskException(
+                        where
+                                + " is a durable task with @BalanceKey, but durable tasks are not balanced."
+                                + " Tasks with the same key may run on different nodes at the same time.",
+                        "Remove @BalanceKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+            }
         }
-        if (keyParameter != BalanceSettings.NO_KEY) {
-            throw new InvalidTaskException(
-                    where
-                            + " is a durable task with @BalanceKey, but durable tasks are not balanced."
-                            + " Tasks with the same key may run on different nodes at the same time.",
-                    "Remove @BalanceKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+
+        private RetrySettings retry() {
+            Retry declared = annotation.retry();
+            Duration delay = parseDuration("retry.delay", placeholders.apply(declared.delay()));
+            Duration maxDelay = parseDuration("retry.max-delay", placeholders.apply(declared.maxDelay()));
+            TaskOverride.RetryOverride configured = or(override.retry(), TaskOverride.RetryOverride.NONE);
+            RetrySettings retry = new RetrySettings(
+                    or(configured.maxAttempts(), declared.maxAttempts()),
+                    or(configured.delay(), delay),
+                    or(configured.multiplier(), declared.multiplier()),
+                    or(configured.maxDelay(), maxDelay),
+                    or(configured.jitter(), declared.jitter()),
+                    or(configured.retryFor(), List.of(declared.retryFor())),
+                    or(configured.noRetryFor(), List.of(declared.noRetryFor())));
+            check("retry.max-attempts", retry.maxAttempts(), retry.maxAttempts() >= 1, "at least 1");
+            check("retry.delay", retry.delay(), !retry.delay().isNegative(), "zero or more");
+            check("retry.max-delay", retry.maxDelay(), !retry.maxDelay().isNegative(), "zero or more");
+            check("retry.multiplier", retry.multiplier(), retry.multiplier() >= 1, "at least 1");
+            check(
+                    "retry.jitter",
+                    retry.jitter(),
+                    retry.jitter() >= 0 && retry.jitter() < 1,
+                    "at least 0 and less than 1");
+            return retry;
         }
-    }
 
-    private RetrySettings retry(
-            String where, String name, Retry annotation, TaskOverride.@Nullable RetryOverride override) {
-        Duration delay = parseDuration(where, "retry.delay", placeholders.apply(annotation.delay()));
-        Duration maxDelay = parseDuration(where, "retry.max-delay", placeholders.apply(annotation.maxDelay()));
-        RetrySettings retry = new RetrySettings(
-                annotation.maxAttempts(),
-                delay,
-                annotation.multiplier(),
-                maxDelay,
-                annotation.jitter(),
-                List.of(annotation.retryFor()),
-                List.of(annotation.noRetryFor()));
-        if (override != null) {
-            retry = new RetrySettings(
-                    or(override.maxAttempts(), retry.maxAttempts()),
-                    or(override.delay(), retry.delay()),
-                    or(override.multiplier(), retry.multiplier()),
-                    or(override.maxDelay(), retry.maxDelay()),
-                    or(override.jitter(), retry.jitter()),
-                    or(override.retryFor(), retry.retryFor()),
-                    or(override.noRetryFor(), retry.noRetryFor()));
+        private static <T> T or(@Nullable T override, T fallback) {
+            return override != null ? override : fallback;
         }
-        check(where, name, "retry.max-attempts", retry.maxAttempts(), retry.maxAttempts() >= 1, "at least 1");
-        check(where, name, "retry.delay", retry.delay(), !retry.delay().isNegative(), "zero or more");
-        check(
-                where,
-                name,
-                "retry.max-delay",
-                retry.maxDelay(),
-                !retry.maxDelay().isNegative(),
-                "zero or more");
-        check(where, name, "retry.multiplier", retry.multiplier(), retry.multiplier() >= 1, "at least 1");
-        check(
-                where,
-                name,
-                "retry.jitter",
-                retry.jitter(),
-                retry.jitter() >= 0 && retry.jitter() < 1,
-                "at least 0 and less than 1");
-        return retry;
-    }
 
-    private static <T> T or(@Nullable T override, T fallback) {
-        return override != null ? override : fallback;
-    }
-
-    private static void check(
-            String where, String name, String attribute, Object value, boolean valid, String expected) {
-        if (!valid) {
-            throw new InvalidTaskException(
-                    where + " has " + attribute + " = "
-                            + (value instanceof Duration duration ? Durations.format(duration) : value) + ".",
-                    "The value must be " + expected + ". Set it in the annotation or with ha.tasks.\"[" + name + "]\"."
-                            + attribute + ".");
+        private void check(String attribute, Object value, boolean valid, String expected) {
+            if (!valid) {
+                throw invalid(
+                        "has " + attribute + " = "
+                                + (value instanceof Duration duration ? Durations.format(duration) : value) + ".",
+                        "The value must be " + expected + ". Set it in the annotation or with ha.tasks.\"[" + name
+                                + "]\"." + attribute + ".");
+            }
         }
-    }
 
-    private static Duration parseDuration(String where, String attribute, String text) {
-        try {
-            return DurationFormatterUtils.detectAndParse(text);
-        } catch (IllegalArgumentException e) {
-            throw new InvalidTaskException(
-                    where + " has " + attribute + " = '" + text + "', which is not a duration.",
-                    "Use a value such as 500ms, 30s or 10m.");
+        private Duration parseDuration(String attribute, String text) {
+            try {
+                return DurationFormatterUtils.detectAndParse(text);
+            } catch (IllegalArgumentException e) {
+                throw invalid(
+                        "has " + attribute + " = '" + text + "', which is not a duration.",
+                        "Use a value such as 500ms, 30s or 10m.");
+            }
         }
-    }
 
-    private List<Type> parameterTypes(String where, Class<?> beanClass, Method method) {
-        List<Type> types = new ArrayList<>();
-        Type[] declared = method.getGenericParameterTypes();
-        for (int i = 0; i < declared.length; i++) {
-            Type type = GenericTypeResolver.resolveType(declared[i], beanClass);
-            requireSerializable(where, method.getParameters()[i].getName(), type);
-            types.add(type);
+        private List<Type> parameterTypes() {
+            List<Type> types = new ArrayList<>();
+            Type[] declared = method.getGenericParameterTypes();
+            for (int i = 0; i < declared.length; i++) {
+                Type type = GenericTypeResolver.resolveType(declared[i], beanClass);
+                requireSerializable(method.getParameters()[i].getName(), type);
+                types.add(type);
+            }
+            return types;
         }
-        return types;
-    }
 
-    private Type resultType(String where, Class<?> beanClass, Method method, boolean async) {
-        Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
-        if (!async && Future.class.isAssignableFrom(method.getReturnType())) {
-            throw new InvalidTaskException(
-                    where + " returns " + method.getReturnType().getName() + ", which cannot be sent to another node.",
-                    "Return the value itself, void, or a CompletableFuture or Mono of the value.");
+        private Type resultType(boolean async) {
+            Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
+            if (!async && Future.class.isAssignableFrom(method.getReturnType())) {
+                throw invalid(
+                        "returns " + method.getReturnType().getName() + ", which cannot be sent to another node.",
+                        "Return the value itself, void, or a CompletableFuture or Mono of the value.");
+            }
+            Type type = async ? ResolvableType.forType(declared).getGeneric(0).getType() : declared;
+            if (type != void.class && type != Void.class) {
+                requireSerializable("result", type);
+            }
+            return type;
         }
-        Type type = async ? ResolvableType.forType(declared).getGeneric(0).getType() : declared;
-        if (type != void.class && type != Void.class) {
-            requireSerializable(where, "result", type);
+
+        private void requireSerializable(String label, Type type) {
+            String problem = format.findProblem(label, type);
+            if (problem != null) {
+                throw invalid(
+                        "cannot be called on another node: " + problem + ".",
+                        "Pass only the data that the method needs, for example as a record, or declare the field"
+                                + " transient to exclude it from serialization.");
+            }
         }
-        return type;
-    }
 
-    private void requireSerializable(String where, String label, Type type) {
-        String problem = format.findProblem(label, type);
-        if (problem != null) {
-            throw new InvalidTaskException(
-                    where + " cannot be called on another node: " + problem + ".",
-                    "Pass only the data that the method needs, for example as a record, or declare the field"
-                            + " transient to exclude it from serialization.");
+        private static String signature(List<Type> parameters, Type result) {
+            return parameters.stream().map(Type::getTypeName).collect(Collectors.joining(",", "(", ")"))
+                    + result.getTypeName();
         }
-    }
 
-    private static String signature(List<Type> parameters, Type result) {
-        return parameters.stream().map(Type::getTypeName).collect(Collectors.joining(",", "(", ")"))
-                + result.getTypeName();
-    }
+        private String describe() {
+            return method.getDeclaringClass().getSimpleName() + "." + method.getName() + "("
+                    + Arrays.stream(method.getParameterTypes())
+                            .map(Class::getSimpleName)
+                            .collect(Collectors.joining(", "))
+                    + ")";
+        }
 
-    private static String describe(Method method) {
-        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + "("
-                + Arrays.stream(method.getParameterTypes())
-                        .map(Class::getSimpleName)
-                        .collect(Collectors.joining(", "))
-                + ")";
+        private InvalidTaskException invalid(String problem, String remedy) {
+            return new InvalidTaskException(where + " " + problem, remedy);
+        }
     }
 }

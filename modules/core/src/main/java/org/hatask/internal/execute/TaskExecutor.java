@@ -138,7 +138,7 @@ public final class TaskExecutor implements AutoCloseable {
         TaskThroughput throughput = throughput(task);
         boolean counted = journal == null && attempt.depth() == 0;
         if (counted && !admitted.tryAcquire(task)) {
-            finishWithoutRunning(entry, busyRefusal(entry, throughput));
+            finishWithoutRunning(entry, busyRefusal(entry));
             return entry.outcome();
         }
         CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
@@ -229,7 +229,7 @@ public final class TaskExecutor implements AutoCloseable {
             accepted = false;
         }
         if (!accepted) {
-            finishWithoutRunning(entry, busyRefusal(entry, throughput(task)));
+            finishWithoutRunning(entry, busyRefusal(entry));
         }
     }
 
@@ -243,23 +243,19 @@ public final class TaskExecutor implements AutoCloseable {
                                 new LongAdder(), new RetryAfterEstimator(nanoTime.getAsLong()), new AtomicInteger()));
     }
 
-    private Outcome.Refused busyRefusal(RunningAttempt entry, TaskThroughput throughput) {
+    private Outcome.Refused busyRefusal(RunningAttempt entry) {
         int threads = settings.threads();
         int others = admitted.used(entry.taskName());
         int waiting = Math.max(0, others - threads);
         String message = "node " + self.get().id() + " is busy with " + Math.min(others, threads) + " running and "
                 + waiting + " queued calls of this task";
-        return drains.isShuttingDown()
-                ? new Outcome.Refused(Refusal.DRAINING, message)
-                : new Outcome.Refused(
-                        Refusal.BUSY,
-                        message,
-                        throughput
-                                .retryAfter()
-                                .estimate(
-                                        nanoTime.getAsLong(),
-                                        throughput.completed().sum(),
-                                        waiting));
+        if (drains.isShuttingDown()) {
+            return new Outcome.Refused(Refusal.DRAINING, message);
+        }
+        TaskThroughput throughput = throughput(entry.taskName());
+        long completed = throughput.completed().sum();
+        return new Outcome.Refused(
+                Refusal.BUSY, message, throughput.retryAfter().estimate(nanoTime.getAsLong(), completed, waiting));
     }
 
     /** Registers the attempt. If this node refuses the attempt, the outcome is already complete on return. */
@@ -370,7 +366,7 @@ public final class TaskExecutor implements AutoCloseable {
             return new Outcome.Refused(
                     Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
         }
-        if (now - attempt.deadlineNanos() >= 0) {
+        if (entry.isOverdue(now)) {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
         return attempt.task().role() == Role.MASTER
@@ -552,8 +548,7 @@ public final class TaskExecutor implements AutoCloseable {
     /** Stops a running or queued attempt that its caller has cancelled. Does nothing if there is no such attempt. */
     public void cancel(String taskId, int attemptNumber, String reason) {
         for (RunningAttempt entry : running) {
-            if (entry.details().number() == attemptNumber
-                    && entry.details().taskId().equals(taskId)) {
+            if (entry.attempt() == attemptNumber && entry.taskId().equals(taskId)) {
                 log.debug("Cancelling task {}: {}", entry.details(), reason);
                 entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
@@ -623,14 +618,11 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns the running and queued attempts, oldest first. */
     public List<AttemptSummary> running() {
-        List<AttemptSummary> list = new ArrayList<>();
-        for (RunningAttempt entry : running) {
-            Attempt attempt = entry.details();
-            list.add(new AttemptSummary(
-                    attempt.task().name(), attempt.taskId(), attempt.number(), attempt.callerNode(), entry.age()));
-        }
-        list.sort(Comparator.comparing(AttemptSummary::age).reversed());
-        return list;
+        return running.stream()
+                .map(entry -> new AttemptSummary(
+                        entry.taskName(), entry.taskId(), entry.attempt(), entry.callerNode(), entry.age()))
+                .sorted(Comparator.comparing(AttemptSummary::age).reversed())
+                .toList();
     }
 
     /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */

@@ -41,5 +41,9 @@ public record TaskOverride(
             @Nullable Duration maxDelay,
             @Nullable Double jitter,
             @Nullable List<Class<? extends Throwable>> retryFor,
-            @Nullable List<Class<? extends Throwable>> noRetryFor) {}
+            @Nullable List<Class<? extends Throwable>> noRetryFor) {
+
+        /** Overrides nothing. */
+        static final RetryOverride NONE = new RetryOverride(null, null, null, null, null, null, null);
+    }
 }

@@ -3,8 +3,6 @@ package org.hatask.internal.standby;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -125,9 +123,7 @@ public final class ColdStandby
             createAll();
             lifecycles.onRefresh();
             checkNotInterrupted();
-            for (String name : oldestFirst()) {
-                startSchedules(scope.marked(name));
-            }
+            scope.oldestFirst().forEach(this::startSchedules);
             checkNotInterrupted();
         } catch (Throwable e) { // Roll back after an Error too, such as a missing class.
             throw rollBack(e, start);
@@ -149,8 +145,7 @@ public final class ColdStandby
                 scope.getOrCreate(bean);
             }
         }
-        for (String name : oldestFirst()) {
-            MarkedBean bean = scope.marked(name);
+        for (MarkedBean bean : scope.oldestFirst()) {
             if (scope.existing(bean) instanceof SmartInitializingSingleton complete) {
                 progress.startStep(bean);
                 complete.afterSingletonsInstantiated();
@@ -237,7 +232,7 @@ public final class ColdStandby
             return;
         }
         long start = nanoTime.getAsLong();
-        List<String> created = scope.newestFirst();
+        List<MarkedBean> created = scope.newestFirst();
         log.info("{}: stopping {} @PrimaryOnly beans", cause, created.size());
         stopAndDestroyAll();
         setState(StandbyState.STANDBY);
@@ -248,22 +243,21 @@ public final class ColdStandby
     private void stopAndDestroyAll() {
         setState(StandbyState.STOPPING);
         scope.phase(ScopePhase.CLOSING);
-        for (String name : scope.newestFirst()) {
-            MarkedBean bean = scope.marked(name);
+        for (MarkedBean bean : scope.newestFirst()) {
             Object instance = scope.existing(bean);
             if (instance != null) {
                 scope.schedules().cancel(bean, instance);
             }
         }
         lifecycles.stop();
-        for (String name : scope.newestFirst()) {
+        for (MarkedBean bean : scope.newestFirst()) {
             long start = nanoTime.getAsLong();
-            progress.replaceStep(name);
-            scope.destroy(name);
-            progress.markDestroyed(name);
+            progress.stopping(bean);
+            scope.destroy(bean);
+            progress.markDestroyed(bean.name());
             Duration took = elapsedSince(start);
             if (took.compareTo(SLOW) > 0) {
-                log.info("Bean '{}' took {} to be destroyed", name, Durations.format(took));
+                log.info("Bean '{}' took {} to be destroyed", bean.name(), Durations.format(took));
             }
         }
         progress.reset();
@@ -355,12 +349,6 @@ public final class ColdStandby
         return LOWEST_PRECEDENCE;
     }
 
-    private List<String> oldestFirst() {
-        ArrayList<String> names = new ArrayList<>(scope.newestFirst());
-        Collections.reverse(names);
-        return names;
-    }
-
     private void setState(StandbyState state) {
         status = status.withState(state, clock.instant());
     }
@@ -402,13 +390,6 @@ public final class ColdStandby
                         bean.name(),
                         Durations.format(elapsedSince(step.since())));
             }
-            publish();
-        }
-
-        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failing}. */
-        void replaceStep(String name) {
-            steps.clear();
-            steps.addLast(new BeanStep(name, nanoTime.getAsLong()));
             publish();
         }
 
@@ -466,9 +447,12 @@ public final class ColdStandby
             finishStep(bean);
         }
 
+        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failing}. */
         @Override
         public void stopping(MarkedBean bean) {
-            replaceStep(bean.name());
+            steps.clear();
+            steps.addLast(new BeanStep(bean.name(), nanoTime.getAsLong()));
+            publish();
         }
     }
 }

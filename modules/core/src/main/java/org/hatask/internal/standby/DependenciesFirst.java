@@ -16,15 +16,8 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
  * <p>The bean factory has registered the dependencies of a constructor or factory method before instantiation, and
  * those of fields and setters before initialization. This class hooks into both points.
  */
-final class DependenciesFirst implements InstantiationStrategy, BeanPostProcessor {
-
-    private final PrimaryScope scope;
-    private final InstantiationStrategy delegate;
-
-    private DependenciesFirst(PrimaryScope scope, InstantiationStrategy delegate) {
-        this.scope = scope;
-        this.delegate = delegate;
-    }
+record DependenciesFirst(PrimaryScope scope, InstantiationStrategy delegate)
+        implements InstantiationStrategy, BeanPostProcessor {
 
     static void install(AbstractAutowireCapableBeanFactory beans, PrimaryScope scope) {
         DependenciesFirst first = new DependenciesFirst(scope, beans.getInstantiationStrategy());

@@ -49,10 +49,7 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
     @Override
     protected Map<String, Lifecycle> getLifecycleBeans() {
         Map<String, Lifecycle> beans = new LinkedHashMap<>();
-        // Return the beans in creation order.
-        var newestFirst = scope.newestFirst();
-        for (int i = newestFirst.size() - 1; i >= 0; i--) {
-            MarkedBean bean = scope.marked(newestFirst.get(i));
+        for (MarkedBean bean : scope.oldestFirst()) {
             Object instance = scope.existing(bean);
             if (instance instanceof SmartLifecycle smart) {
                 beans.put(bean.name(), new ReportingSmartLifecycle(bean, smart, listener));

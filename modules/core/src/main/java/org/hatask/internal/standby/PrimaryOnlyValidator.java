@@ -28,7 +28,7 @@ import org.springframework.util.ReflectionUtils;
  * Rejects beans that do not support {@code @PrimaryOnly}, with a reason and a remedy. Types of optional libraries are
  * referenced by name.
  */
-final class PrimaryOnlyValidator {
+record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
 
     private static final String UNMARK =
             "Remove @PrimaryOnly from this bean, and mark the beans that contain the business logic instead.";
@@ -64,12 +64,6 @@ final class PrimaryOnlyValidator {
             "org.springframework.kafka.annotation.KafkaListener",
             "org.springframework.amqp.rabbit.annotation.RabbitListener",
             "org.springframework.pulsar.annotation.PulsarListener");
-
-    private final ConfigurableListableBeanFactory beans;
-
-    PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     /**
      * Validates a marked bean.
@@ -165,10 +159,8 @@ final class PrimaryOnlyValidator {
 
     private static boolean isOfType(Class<?> type, String name) {
         ClassLoader loader = type.getClassLoader();
-        if (!ClassUtils.isPresent(name, loader)) {
-            return false;
-        }
-        return ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
+        return ClassUtils.isPresent(name, loader)
+                && ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
     private static InvalidPrimaryOnlyException invalid(

@@ -84,16 +84,8 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
         }
 
         @Override
-        public boolean isStatic() {
-            return false;
-        }
-
-        @Override
         public @Nullable Object getTarget() {
             return null;
         }
-
-        @Override
-        public void releaseTarget(Object target) {}
     }
 }

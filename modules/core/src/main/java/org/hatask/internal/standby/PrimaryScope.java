@@ -2,8 +2,8 @@ package org.hatask.internal.standby;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -62,7 +62,7 @@ final class PrimaryScope implements Scope {
 
     // The lock guards the four collections below.
     private final ReentrantLock lock = new ReentrantLock();
-    private final Deque<String> newestFirst = new ArrayDeque<>();
+    private final Deque<MarkedBean> newestFirst = new ArrayDeque<>();
     private final Map<String, Runnable> destructions = new LinkedHashMap<>();
     private final Map<String, Set<MarkedBean>> injectedDependencies = new HashMap<>();
     private final Set<String> creating = new LinkedHashSet<>();
@@ -131,9 +131,16 @@ final class PrimaryScope implements Scope {
         return phase == ScopePhase.OPEN || phase == ScopePhase.OPENING && lock.isHeldByCurrentThread();
     }
 
-    /** Returns the names of the existing beans, newest first. */
-    List<String> newestFirst() {
+    /** Returns the existing beans, newest first. */
+    List<MarkedBean> newestFirst() {
         return List.copyOf(newestFirst);
+    }
+
+    /** Returns the existing beans in creation order. */
+    List<MarkedBean> oldestFirst() {
+        List<MarkedBean> existing = new ArrayList<>(newestFirst);
+        Collections.reverse(existing);
+        return existing;
     }
 
     /**
@@ -177,7 +184,7 @@ final class PrimaryScope implements Scope {
                 throw new IllegalStateException("The @Bean method returned null");
             }
             instances.put(bean.name(), instance);
-            newestFirst.addFirst(bean.name());
+            newestFirst.addFirst(bean);
             done = true;
             current.created(bean, instance);
             return instance;
@@ -232,7 +239,8 @@ final class PrimaryScope implements Scope {
     }
 
     /** Destroys the bean. A failure of its destruction callbacks is only logged. */
-    void destroy(String name) {
+    void destroy(MarkedBean bean) {
+        String name = bean.name();
         Runnable callback = destructions.remove(name);
         try {
             if (callback != null) {
@@ -242,7 +250,7 @@ final class PrimaryScope implements Scope {
             log.warn("Failed to destroy bean '{}'; continuing with the remaining beans", name, e);
         } finally {
             instances.remove(name);
-            newestFirst.remove(name);
+            newestFirst.remove(bean);
         }
     }
 
@@ -272,15 +280,6 @@ final class PrimaryScope implements Scope {
         return marked.values();
     }
 
-    /** @throws IllegalArgumentException if no marked bean has this name */
-    MarkedBean marked(String name) {
-        MarkedBean bean = marked.get(name);
-        if (bean == null) {
-            throw new IllegalArgumentException("No bean '" + name + "' is marked with @PrimaryOnly");
-        }
-        return bean;
-    }
-
     /**
      * Tracks the threads that are creating beans, so that a demotion or the shutdown can interrupt them. Thread-safe.
      */
@@ -304,11 +303,6 @@ final class PrimaryScope implements Scope {
 
         synchronized void interrupt() {
             threads.forEach(Thread::interrupt);
-        }
-
-        @Override
-        public synchronized String toString() {
-            return Arrays.toString(threads.toArray());
         }
     }
 }
