@@ -131,7 +131,7 @@ final class DeclaredSchedules {
                 .toList();
         TaskRecord before = found.isEmpty() ? create(task, task.name(), null) : found.get(0);
         TaskRecord schedule = update(before, (record, liveNodes) -> declare(task, record, liveNodes));
-        if (schedule.recurrence() == null || declarations(schedule).movedTo() != null) {
+        if (Recurrence.ofNullable(schedule) == null || declarations(schedule).movedTo() != null) {
             return schedule.task();
         }
         logChanges(task, before, schedule);

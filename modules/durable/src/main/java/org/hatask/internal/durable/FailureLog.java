@@ -29,7 +29,7 @@ final class FailureLog {
         }
         String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
         if (after.failedAt() != null && !after.failedAt().equals(before.failedAt())) {
-            String line = before.recurrence() != null
+            String line = Recurrence.ofNullable(before) != null
                     ? "Scheduled run " + TaskRuns.runId(before) + " of task " + before.task() + ", planned for "
                             + Recurrence.of(before).scheduledTime() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()

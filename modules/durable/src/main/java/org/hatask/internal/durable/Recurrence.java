@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.hatask.HaSchedule;
 import org.hatask.Misfire;
@@ -60,7 +61,7 @@ public record Recurrence(
     private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
 
     /** Caches parsed rules, so that a rule is not parsed on each access. The garbage collector removes the entries. */
-    private static final Map<StoredRecurrence, Recurrence> PARSED =
+    private static final Map<StoredRecurrence, Optional<Recurrence>> PARSED =
             new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
     /** Limits the work of counting missed times. */
@@ -150,23 +151,29 @@ public record Recurrence(
      * @throws TaskStoreException if the stored rule is corrupt
      */
     public static Recurrence of(TaskRecord schedule) {
-        return PARSED.computeIfAbsent(
-                Objects.requireNonNull(schedule.recurrence()), stored -> TaskJson.readRecurrence(stored)
-                        .orElseThrow(() -> new TaskStoreException(
-                                "The recurrence of task " + schedule
-                                        + " is corrupt, so the schedule cannot run. Delete its record from the task store.",
-                                null)));
+        Recurrence parsed = ofNullable(schedule);
+        if (parsed == null) {
+            throw new TaskStoreException(
+                    "The recurrence of task " + schedule + " is corrupt. Delete its record from the task store.", null);
+        }
+        return parsed;
     }
 
-    /** Returns the recurrence of the task, or null if the task is not a schedule. */
+    /**
+     * Returns the recurrence of the task, or null if the task is not a schedule or its rule is corrupt. The built-in stores quarantine a
+     * record with a corrupt rule, but a custom store cannot parse the rule.
+     */
     public static @Nullable Recurrence ofNullable(TaskRecord task) {
-        return task.recurrence() == null ? null : of(task);
+        StoredRecurrence stored = task.recurrence();
+        return stored == null
+                ? null
+                : PARSED.computeIfAbsent(stored, TaskJson::readRecurrence).orElse(null);
     }
 
     /** Returns the form that a {@link TaskRecord} holds. */
     public StoredRecurrence toStored() {
         StoredRecurrence stored = new StoredRecurrence(TaskJson.writeRule(this), arguments);
-        PARSED.put(stored, this);
+        PARSED.put(stored, Optional.of(this));
         return stored;
     }
 

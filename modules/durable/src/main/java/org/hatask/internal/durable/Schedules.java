@@ -190,6 +190,10 @@ public final class Schedules {
     @Nullable
     UnaryOperator<TaskRecord> replacementStep(TaskRecord run) {
         Recurrence schedule = Recurrence.ofNullable(run);
+        if (schedule == null && run.recurrence() != null) {
+            return record -> Transitions.park(
+                    record, store.now(), "The recurrence is corrupt. Delete the record from the task store.");
+        }
         if (schedule == null) {
             boolean wasRemoved =
                     KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
@@ -325,7 +329,7 @@ public final class Schedules {
             stored = store.schedules(atMost + store.waiting().size());
         }
         stored.stream()
-                .filter(record -> !record.hasDormantSignature())
+                .filter(Schedules::isActive)
                 .forEach(record -> schedules.putIfAbsent(record.id(), view(record, record.task(), paused)));
         return schedules.values().stream().limit(atMost).toList();
     }
@@ -429,8 +433,12 @@ public final class Schedules {
         TaskDefinition own = registry.find(task).orElse(null);
         return registry.names(task).stream()
                 .flatMap(name -> resolve(own, name, any -> store.find(any, KEY).orElse(null)).stream())
-                .filter(record -> !record.hasDormantSignature())
+                .filter(Schedules::isActive)
                 .findFirst();
+    }
+
+    private static boolean isActive(TaskRecord schedule) {
+        return !schedule.hasDormantSignature() && Recurrence.ofNullable(schedule) != null;
     }
 
     /**

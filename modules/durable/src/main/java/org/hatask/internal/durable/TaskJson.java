@@ -103,10 +103,7 @@ public final class TaskJson {
         return read(json, FAILURE);
     }
 
-    public static @Nullable String writeRecurrence(@Nullable Recurrence recurrence) {
-        if (recurrence == null) {
-            return null;
-        }
+    public static String writeRecurrence(Recurrence recurrence) {
         // The arguments go last, so that a store can read the rest from a prefix.
         ObjectNode json = JSON.valueToTree(recurrence);
         json.set("arguments", json.remove("arguments"));

@@ -29,20 +29,20 @@ public final class TaskRuns {
      * runs.
      */
     public static String runId(TaskRecord task) {
-        if (task.recurrence() == null) {
+        Recurrence schedule = Recurrence.ofNullable(task);
+        if (schedule == null) {
             return task.id();
         }
         return task.id()
                 + RUN_SEPARATOR
-                + (Recurrence.of(task).isManualRun()
-                        ? "ordered-" + (task.attemptsBefore() + 1)
-                        : Recurrence.of(task).next());
+                + (schedule.isManualRun() ? "ordered-" + (task.attemptsBefore() + 1) : schedule.next());
     }
 
     /** Returns the planned time of the current run, if this is a schedule or a task that Spring's scheduler has submitted. */
     static Optional<Instant> scheduledTime(TaskRecord task) {
-        if (task.recurrence() != null) {
-            return Optional.of(Recurrence.of(task).scheduledTime());
+        Recurrence schedule = Recurrence.ofNullable(task);
+        if (schedule != null) {
+            return Optional.of(schedule.scheduledTime());
         }
         return task.key() != null && task.key().startsWith(Schedules.KEY + RUN_SEPARATOR)
                 ? ScheduledTimes.parse(task.key())
@@ -68,16 +68,17 @@ public final class TaskRuns {
 
     /** Returns whether another node may have started the task or its next run by this time, if the current attempt is considered lost. */
     static boolean mayRunElsewhere(TaskRecord task, Instant now) {
-        return rerunsOnNodeLoss(task)
-                || task.recurrence() != null && Recurrence.of(task).isDueAgain(now);
+        Recurrence schedule = Recurrence.ofNullable(task);
+        return rerunsOnNodeLoss(task) || schedule != null && schedule.isDueAgain(now);
     }
 
     /** Returns whether a run of the schedule was claimed or started by an operator, and has not finished. */
     static boolean hasRunInProgress(TaskRecord task) {
-        return task.recurrence() != null
+        Recurrence schedule = Recurrence.ofNullable(task);
+        return schedule != null
                 && (task.state() != TaskState.PENDING
                         || task.attempt() > task.attemptsBefore()
-                        || Recurrence.of(task).isManualRun());
+                        || schedule.isManualRun());
     }
 
     /** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */

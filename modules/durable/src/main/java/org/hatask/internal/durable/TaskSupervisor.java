@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -283,7 +284,7 @@ final class TaskSupervisor implements ClusterListener {
 
     /** Returns whether the task is a schedule that has advanced to another planned time. */
     private static boolean hasRunFinished(TaskRecord before, TaskRecord after) {
-        return before.recurrence() != null && !Recurrence.of(before).equals(Recurrence.of(after));
+        return !Objects.equals(Recurrence.ofNullable(before), Recurrence.ofNullable(after));
     }
 
     private long reportReassignments(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.spi.Lease;
+import org.hatask.spi.StoredRecurrence;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
@@ -331,6 +332,7 @@ public final class Transitions {
         }
         return edit(task, draft -> {
             draft.recurrence = null;
+            draft.corruptRecurrence = null;
             if (!task.state().isHeld()) {
                 draft.endClaim(TaskState.CANCELLED, now);
             }
@@ -407,6 +409,9 @@ public final class Transitions {
         private @Nullable Instant failedAt;
         private @Nullable Recurrence recurrence;
 
+        /** A rule that cannot be parsed. The rule is kept unchanged, and the record makes the transitions of an ordinary task. */
+        private @Nullable StoredRecurrence corruptRecurrence;
+
         MutableRecord(TaskRecord before) {
             version = before.version();
             signature = before.signature();
@@ -427,6 +432,7 @@ public final class Transitions {
             endedAt = before.endedAt();
             failedAt = before.failedAt();
             recurrence = Recurrence.ofNullable(before);
+            corruptRecurrence = recurrence == null ? before.recurrence() : null;
         }
 
         void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
@@ -540,7 +546,7 @@ public final class Transitions {
                     failure,
                     endedAt,
                     failedAt,
-                    recurrence == null ? null : recurrence.toStored());
+                    recurrence == null ? corruptRecurrence : recurrence.toStored());
         }
     }
 }

@@ -160,6 +160,20 @@ class TaskSupervisorTest {
         assertThat(task("RERUN").isDue(store.now())).isTrue();
     }
 
+    /** A custom store cannot parse a recurrence, and so returns a corrupt one instead of quarantining the record. */
+    @Test
+    void aCorruptRecurrenceDoesNotBlockTheRecoveryOfOtherTasks() {
+        change(CorruptRecurrenceTest.withCorruptRule(running("corrupt", 1)));
+        running("sound", 1);
+
+        supervisor.onProcessDied(OTHER.incarnation());
+        supervisor.supervise();
+
+        assertThat(task("sound").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("corrupt").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("corrupt").recurrence()).isEqualTo(CorruptRecurrenceTest.CORRUPT);
+    }
+
     private void startSchedules() {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {

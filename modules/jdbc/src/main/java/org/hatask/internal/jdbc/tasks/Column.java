@@ -57,7 +57,9 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text("recurrence", task -> TaskJson.writeRecurrence(Recurrence.ofNullable(task))),
+            text(
+                    "recurrence",
+                    task -> task.recurrence() == null ? null : TaskJson.writeRecurrence(Recurrence.of(task))),
             text(EncryptedColumns.UPDATE_KEY, task -> null),
             text("worker", task -> worker(task.lease())),
             text("node_id", task -> nodeId(task.lease())));
