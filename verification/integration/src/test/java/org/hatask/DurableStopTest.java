@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
+import org.hatask.internal.jdbc.tasks.Encryption;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.TaskStore;
@@ -128,7 +129,8 @@ class DurableStopTest {
             String node = environment.getRequiredProperty("ha.node.id");
             JdbcTaskStore real = new JdbcTaskStore(
                     dataSource,
-                    new JdbcStoreSettings("desk", "ha_task", "shop", 10_000, Duration.ofSeconds(30), false));
+                    new JdbcStoreSettings(
+                            "desk", "ha_task", "shop", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
             real.afterPropertiesSet();
             FlakyStore line = new FlakyStore(real);
             Claims claims = new Claims(line.store());

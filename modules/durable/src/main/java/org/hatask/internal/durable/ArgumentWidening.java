@@ -7,6 +7,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.NumberUtils;
 
 /** Converts and checks arguments that are passed as objects, as the compiler would in a direct call of the method. */
 final class ArgumentWidening {
@@ -37,17 +38,7 @@ final class ArgumentWidening {
         if (given < 0 || NUMBERS.indexOf(expected) < given || expected == argument.getClass()) {
             return argument;
         }
-        Number value = (Number) number;
-        if (expected == Short.class) {
-            return value.shortValue();
-        }
-        if (expected == Integer.class) {
-            return value.intValue();
-        }
-        if (expected == Long.class) {
-            return value.longValue();
-        }
-        return expected == Float.class ? (Object) value.floatValue() : (Object) value.doubleValue();
+        return NumberUtils.convertNumberToTargetClass((Number) number, expected.asSubclass(Number.class));
     }
 
     /** Describes the first argument that does not match its parameter type. The text never contains the value, which may be secret. */

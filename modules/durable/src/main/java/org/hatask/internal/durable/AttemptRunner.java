@@ -181,16 +181,16 @@ final class AttemptRunner {
         } else if (running) {
             execute(claimed, epoch);
         } else {
-            whenComplete(
-                    startWriter.change(claimed, record -> startUnlessExpired(record, epoch, task)), (result, error) -> {
-                        if (result == WriteResult.WRITTEN && claimed.isHeld()) {
-                            execute(claimed, epoch);
-                        } else {
-                            claimedTasks.finish(claimed);
-                            remove(claimed, result, error);
-                        }
-                        startWaitingTasks();
-                    });
+            UnaryOperator<TaskRecord> step = record -> startUnlessExpired(record, epoch, task);
+            whenComplete(startWriter.change(claimed, step), (result, error) -> {
+                if (result == WriteResult.WRITTEN && claimed.isHeld()) {
+                    execute(claimed, epoch);
+                } else {
+                    claimedTasks.finish(claimed);
+                    remove(claimed, result, error);
+                }
+                startWaitingTasks();
+            });
         }
     }
 
@@ -260,10 +260,8 @@ final class AttemptRunner {
                     TimeUnit.NANOSECONDS);
         }
         whenComplete(awaited, (result, error) -> {
-            finish(
-                    claimed,
-                    finalStep(claimed, result, error),
-                    result instanceof Outcome.Failed failed ? failed.error() : error);
+            Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
+            finish(claimed, finalStep(claimed, result, error), thrown);
             startWaitingTasks();
         });
     }
@@ -283,8 +281,7 @@ final class AttemptRunner {
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
         if (interrupted && stopping.get() == StopReason.ENGINE_FAILURE) {
-            return record -> Transitions.markLost(
-                    record, store.now(), "The HA engine of the executing node failed.", TaskSupervisor.DEATHS_TO_PARK);
+            return rules.lostStep("The HA engine of the executing node failed.");
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
             claimed.markOutOfMemory();
@@ -324,17 +321,17 @@ final class AttemptRunner {
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
         String progress = claimed.removeProgress();
-        whenComplete(
-                changeWriter.change(claimed, record -> step.apply(withProgress(record, progress))), (result, error) -> {
-                    try {
-                        if (result == WriteResult.WRITTEN) {
-                            FailureLog.logIfFailed(before, claimed.record(), thrown);
-                        }
-                        remove(claimed, result, error);
-                    } finally {
-                        startWaitingTasks();
-                    }
-                });
+        UnaryOperator<TaskRecord> change = record -> step.apply(withProgress(record, progress));
+        whenComplete(changeWriter.change(claimed, change), (result, error) -> {
+            try {
+                if (result == WriteResult.WRITTEN) {
+                    FailureLog.logIfFailed(before, claimed.record(), thrown);
+                }
+                remove(claimed, result, error);
+            } finally {
+                startWaitingTasks();
+            }
+        });
     }
 
     /**
@@ -418,20 +415,16 @@ final class AttemptRunner {
 
     /** Records the attempts that are still running as lost, and stops the writers. */
     void close(Duration atMost) {
-        String reason = "The node stopped while the task was still running.";
+        UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
             if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
                 log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);
                 TaskRecord before = claimed.record();
-                writeInBackground(
-                                claimed,
-                                record -> Transitions.markLost(
-                                        record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK))
-                        .thenAccept(result -> {
-                            if (result == WriteResult.WRITTEN) {
-                                FailureLog.logIfFailed(before, claimed.record(), null);
-                            }
-                        });
+                writeInBackground(claimed, lost).thenAccept(result -> {
+                    if (result == WriteResult.WRITTEN) {
+                        FailureLog.logIfFailed(before, claimed.record(), null);
+                    }
+                });
             }
         }
         startWriter.close();

@@ -14,24 +14,10 @@ import org.slf4j.LoggerFactory;
  * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no claim is
  * in progress. Stateless.
  */
-final class ClaimReconciler {
+record ClaimReconciler(
+        TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
-
-    private final TaskStore store;
-    private final WorkerLease lease;
-    private final ClaimedTasks claimedTasks;
-    private final AttemptRunner runner;
-    private final TaskPoller poller;
-
-    ClaimReconciler(
-            TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {
-        this.store = store;
-        this.lease = lease;
-        this.claimedTasks = claimedTasks;
-        this.runner = runner;
-        this.poller = poller;
-    }
 
     void reconcile() {
         String worker = lease.worker();

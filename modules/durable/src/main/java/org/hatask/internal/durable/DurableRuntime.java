@@ -6,11 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
@@ -55,18 +57,12 @@ final class DurableRuntime {
                 settings.lease(),
                 manager::change,
                 parts.events()::accept);
+        Consumer<TaskRecord> onWritten = task -> {
+            results.notifyWaiters(task);
+            manager.resolveEarlierRuns(task);
+        };
         worker = new TaskWorker(
-                reserved,
-                storeMonitor,
-                settings,
-                parts,
-                registry,
-                schedules::replacementStep,
-                System::nanoTime,
-                task -> {
-                    results.notifyWaiters(task);
-                    manager.resolveEarlierRuns(task);
-                });
+                reserved, storeMonitor, settings, parts, schedules::replacementStep, System::nanoTime, onWritten);
         supervisor =
                 new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, worker::wake);
         backlog = new BacklogMonitor(store, cluster, parts.mastership());
@@ -75,9 +71,8 @@ final class DurableRuntime {
         parents =
                 new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
-        // The jobs have separate threads, so that neither housekeeping nor a poll delays the recovery of a dead node's
-        // tasks, and
-        // housekeeping delays no poll.
+        // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
+        // and housekeeping delays no poll.
         supervisionJob = new PeriodicJob(supervisor::supervise, newScheduler(1), storeMonitor);
         cluster.addListener(this::onViewChanged); // Changes of the view before this point affect no task of this node.
         supervisionJob.scheduleEvery(SUPERVISION_INTERVAL);

@@ -71,14 +71,8 @@ public final class LongRunDetector {
         Map<String, List<TaskRecord>> finished = new HashMap<>();
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
-                Supplier<List<TaskRecord>> history = () -> run.recurrence() != null
-                        ? List.of(run)
-                        : finished.computeIfAbsent(
-                                run.task(),
-                                name -> store.list(
-                                        new TaskQuery(name, Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS)));
                 boolean young = TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
-                Duration expected = threshold(task, young ? List.of() : history.get());
+                Duration expected = threshold(task, young ? List.of() : history(run, finished));
                 runs.add(new LongRun(
                         run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
             });
@@ -90,6 +84,12 @@ public final class LongRunDetector {
                             run.task(), run.taskId(), nodeId, now.minus(run.age()), threshold(task, List.of()))));
         }
         longRuns = oldestLongRuns(runs, now);
+    }
+
+    /** Returns the records that hold the recent attempts of the same task. */
+    private List<TaskRecord> history(TaskRecord run, Map<String, List<TaskRecord>> cache) {
+        TaskQuery recent = new TaskQuery(run.task(), Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS);
+        return run.recurrence() != null ? List.of(run) : cache.computeIfAbsent(run.task(), name -> store.list(recent));
     }
 
     private List<TaskRecord> readNextRuns() {

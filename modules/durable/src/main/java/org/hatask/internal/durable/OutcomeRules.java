@@ -2,11 +2,13 @@ package org.hatask.internal.durable;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.hatask.StaleEpochException;
-import org.hatask.TaskState;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -46,11 +48,8 @@ final class OutcomeRules {
     UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         TaskDefinition task = claimed.task();
         if (outcome == null) {
-            return record -> Transitions.markFailed(
-                    record,
-                    store.now(),
-                    new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null),
-                    null);
+            TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null);
+            return record -> Transitions.markFailed(record, store.now(), failure, null);
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return successStep(task, succeeded);
@@ -62,11 +61,7 @@ final class OutcomeRules {
                 && failed.isLostCall()
                 && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
             // This counts towards the poison limit, because the call may have killed the node.
-            return record -> Transitions.markLost(
-                    record,
-                    store.now(),
-                    "The node that executed a nested task call was lost.",
-                    TaskSupervisor.DEATHS_TO_PARK);
+            return lostStep("The node that executed a nested task call was lost.");
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failureStep(task, failed);
@@ -80,9 +75,7 @@ final class OutcomeRules {
             return record -> Transitions.park(record, store.now(), refused.message());
         }
         if (outcome instanceof Outcome.Refused refused) {
-            Duration delay = refused.retryAfter().compareTo(MIN_DELAY_AFTER_REFUSAL) > 0
-                    ? refused.retryAfter()
-                    : MIN_DELAY_AFTER_REFUSAL;
+            Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
             return record -> Transitions.release(record, store.now().plus(delay));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
@@ -113,19 +106,22 @@ final class OutcomeRules {
                         .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
     }
 
+    /** Returns the transition for a lost attempt, which counts towards the poison limit. */
+    UnaryOperator<TaskRecord> lostStep(String reason) {
+        return record -> Transitions.markLost(record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK);
+    }
+
     private UnaryOperator<TaskRecord> successStep(TaskDefinition task, Outcome.Succeeded succeeded) {
         String json = text(codec.writeResult(task, succeeded.value()));
         return record -> {
             TaskRecord done = Transitions.markSucceeded(record, store.now(), json);
-            return store.fits(done)
-                    ? done
-                    : Transitions.markSucceeded(
-                            record,
-                            store.now(),
-                            text(codec.writeLostResult("Task " + record
-                                    + " succeeded and is not executed again, but its result is too large for the task store: "
-                                    + json.length()
-                                    + " characters of JSON. Store the data elsewhere and return a reference.")));
+            if (store.fits(done)) {
+                return done;
+            }
+            String problem = "Task " + record
+                    + " succeeded and is not executed again, but its result is too large for the task store: "
+                    + json.length() + " characters of JSON. Store the data elsewhere and return a reference.";
+            return Transitions.markSucceeded(record, store.now(), text(codec.writeLostResult(problem)));
         };
     }
 
@@ -139,20 +135,16 @@ final class OutcomeRules {
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
         boolean retryable = policy.covers(failed);
-        return record -> fitToStore(
-                Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(policy, record) : null),
-                record);
-    }
-
-    /** Drops the serialized exception and keeps its message if the record is too large for the store. */
-    private TaskRecord fitToStore(TaskRecord after, TaskRecord before) {
-        TaskFailure failure = after.failure();
-        if (store.fits(after) || failure == null) {
-            return after;
-        }
-        Duration delay = after.state() == TaskState.RETRY_WAIT ? Duration.between(store.now(), after.dueAt()) : null;
-        return Transitions.markFailed(
-                before, store.now(), new TaskFailure(failure.kind(), failure.message(), null), delay);
+        return record -> {
+            Instant now = store.now();
+            Duration delay = retryable ? retryDelay(policy, record) : null;
+            TaskRecord after = Transitions.markFailed(record, now, failure, delay);
+            // If the record is too large for the store, only the message of the exception is kept.
+            return store.fits(after)
+                    ? after
+                    : Transitions.markFailed(
+                            record, now, new TaskFailure(failure.kind(), failure.message(), null), delay);
+        };
     }
 
     private UnaryOperator<TaskRecord> timeoutStep(TaskDefinition task, Outcome.Unknown unknown) {

@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -272,7 +273,10 @@ public record Recurrence(
             List<Timing> wanted, Misfire newMisfire, String newArguments, Instant now, boolean inRun) {
         Recurrence changed =
                 declared != null ? with(timings, next, wanted, former) : changeTimings(wanted, now, inRun, null);
-        return changed.with(newMisfire, newArguments);
+        return changed.edit(draft -> {
+            draft.misfire = newMisfire;
+            draft.arguments = newArguments;
+        });
     }
 
     /** Applies an operator's override. A cron expression without a zone gets the zone that the application declares. */
@@ -325,11 +329,8 @@ public record Recurrence(
             return with(
                     wanted, next, nowDeclared, new FormerTimings(timingsOfNext, next, next.isAfter(now) ? next : now));
         }
-        return with(
-                wanted,
-                nextTime(wanted, zone, now, now, now),
-                nowDeclared,
-                former == null ? new FormerTimings(timings, next, now) : former);
+        FormerTimings replaced = former == null ? new FormerTimings(timings, next, now) : former;
+        return with(wanted, nextTime(wanted, zone, now, now, now), nowDeclared, replaced);
     }
 
     /** Records that the current run has failed. */
@@ -349,13 +350,6 @@ public record Recurrence(
 
     Recurrence with(Declarations changed) {
         return edit(draft -> draft.declarations = changed);
-    }
-
-    private Recurrence with(Misfire newMisfire, String newArguments) {
-        return edit(draft -> {
-            draft.misfire = newMisfire;
-            draft.arguments = newArguments;
-        });
     }
 
     private Recurrence with(
@@ -416,21 +410,19 @@ public record Recurrence(
      */
     private static Instant nextTime(
             List<Timing> timings, ZoneId zone, Instant start, Instant coveredUntil, Instant finishedAt) {
-        return timings.stream()
-                .map(timing -> {
-                    if (timing.cron() != null) {
-                        ZonedDateTime time =
-                                new CronTimes(timing.cron(), timing.zone()).next(coveredUntil.atZone(zone));
-                        return time == null ? NEVER : time.toInstant();
-                    }
-                    return timing.rate() == null
-                            ? finishedAt.plus(Objects.requireNonNull(timing.delay()))
-                            : start.plus(timing.rate()
-                                    .multipliedBy(1
-                                            + Duration.between(start, coveredUntil)
-                                                    .dividedBy(timing.rate())));
-                })
-                .min(Comparator.naturalOrder())
-                .orElse(NEVER);
+        List<Instant> times = new ArrayList<>();
+        for (Timing timing : timings) {
+            Duration rate = timing.rate();
+            if (timing.cron() != null) {
+                ZonedDateTime time = new CronTimes(timing.cron(), timing.zone()).next(coveredUntil.atZone(zone));
+                times.add(time == null ? NEVER : time.toInstant());
+            } else if (rate != null) {
+                long periods = Duration.between(start, coveredUntil).dividedBy(rate);
+                times.add(start.plus(rate.multipliedBy(periods + 1)));
+            } else {
+                times.add(finishedAt.plus(Objects.requireNonNull(timing.delay())));
+            }
+        }
+        return times.isEmpty() ? NEVER : Collections.min(times);
     }
 }

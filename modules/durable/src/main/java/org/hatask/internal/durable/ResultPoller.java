@@ -79,10 +79,8 @@ final class ResultPoller {
     /** Completes the futures of this task if the task has finished. */
     void notifyWaiters(TaskRecord record) {
         if (hasFinished(record)) {
-            List<ResultWait> known = waits.get(record.id());
-            if (known != null) {
-                known.forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
-            }
+            waits.getOrDefault(record.id(), List.of())
+                    .forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
         }
     }
 

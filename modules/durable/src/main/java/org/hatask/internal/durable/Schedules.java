@@ -99,27 +99,19 @@ public final class Schedules {
     }
 
     TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
-        return Transitions.newSchedule(
-                ids.get(),
-                name,
-                task.signature(),
-                recurrence,
-                now,
-                cluster.view().self().id(),
-                key,
-                task.retry().maxAttempts());
+        String nodeId = cluster.view().self().id();
+        int maxAttempts = task.retry().maxAttempts();
+        return Transitions.newSchedule(ids.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts);
     }
 
     /** Applies the settings of the task to a stored schedule. */
     static TaskRecord applySettings(
             TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
+        boolean inRun = TaskRuns.hasRunInProgress(schedule);
+        Recurrence changed =
+                Recurrence.of(schedule).withDeclaredSettings(timings, task.misfire(), arguments, now, inRun);
         return Transitions.withRecurrence(
-                schedule,
-                Recurrence.of(schedule)
-                        .withDeclaredSettings(
-                                timings, task.misfire(), arguments, now, TaskRuns.hasRunInProgress(schedule)),
-                task.signature(),
-                task.retry().maxAttempts());
+                schedule, changed, task.signature(), task.retry().maxAttempts());
     }
 
     /** Returns a text that covers all values that {@link #applySettings} writes. Nodes with equal texts must not overwrite each other. */
@@ -157,21 +149,15 @@ public final class Schedules {
     }
 
     private TaskRecord completeMove(String sourceId, TaskRecord target) {
-        return store.find(List.of(sourceId)).stream()
-                .filter(source -> isMoving(source, target))
-                .map(source -> Transitions.reactivate(
-                        Transitions.withStateOf(
-                                target,
-                                DeclaredSchedules.withDeclarations(
-                                        source,
-                                        declarations(source)
-                                                .withMove(
-                                                        null,
-                                                        declarations(source).moves()))),
-                        store.now()))
-                .map(this::delayAfterLostRun)
-                .findFirst()
-                .orElse(target);
+        for (TaskRecord source : store.find(List.of(sourceId))) {
+            if (isMoving(source, target)) {
+                Declarations arrived =
+                        declarations(source).withMove(null, declarations(source).moves());
+                TaskRecord moved = Transitions.withStateOf(target, DeclaredSchedules.withDeclarations(source, arrived));
+                return delayAfterLostRun(Transitions.reactivate(moved, store.now()));
+            }
+        }
+        return target;
     }
 
     private static boolean isMoving(TaskRecord source, TaskRecord target) {
@@ -360,7 +346,7 @@ public final class Schedules {
             throw new IllegalArgumentException("The time " + time + " is in the future; the current time is " + now
                     + ". Give a past time, or omit the time.");
         }
-        Optional<HaSchedule> started = updater(task, id, record -> {
+        Optional<HaSchedule> started = update(task, id, record -> {
             if (time != null && TaskRuns.hasRunInProgress(record)) {
                 throw new IllegalTransitionException(record + " has a run in progress");
             }
@@ -380,12 +366,10 @@ public final class Schedules {
 
     /** Overrides the timings of the application, or with null restores them. Returns empty if there is no such schedule. */
     public Optional<HaSchedule> override(String task, String id, @Nullable Timing timing) {
-        return changeRecurrence(
-                task,
-                id,
-                (schedule, inRun) -> timing == null
-                        ? schedule.withoutOverride(store.now(), inRun)
-                        : schedule.withOverride(timing, store.now(), inRun));
+        if (timing == null) {
+            return changeRecurrence(task, id, (schedule, inRun) -> schedule.withoutOverride(store.now(), inRun));
+        }
+        return changeRecurrence(task, id, (schedule, inRun) -> schedule.withOverride(timing, store.now(), inRun));
     }
 
     /** Pauses or resumes one schedule; a run in progress finishes. Returns empty if there is no such schedule. */
@@ -395,11 +379,10 @@ public final class Schedules {
 
     private Optional<HaSchedule> changeRecurrence(
             String task, String id, BiFunction<Recurrence, Boolean, Recurrence> step) {
-        return updater(
-                task,
-                id,
-                record -> delayAfterLostRun(Transitions.withRecurrence(
-                        record, step.apply(Recurrence.of(record), TaskRuns.hasRunInProgress(record)))));
+        return update(task, id, record -> {
+            Recurrence changed = step.apply(Recurrence.of(record), TaskRuns.hasRunInProgress(record));
+            return delayAfterLostRun(Transitions.withRecurrence(record, changed));
+        });
     }
 
     /**
@@ -407,15 +390,14 @@ public final class Schedules {
      * node may still be executing the run.
      */
     TaskRecord delayAfterLostRun(TaskRecord schedule) {
-        List<TaskAttempt> attempts = schedule.attempts();
-        TaskAttempt last = attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
+        TaskAttempt last = TaskRuns.lastAttempt(schedule);
         Instant lost = last != null && last.end() == TaskAttempt.End.LOST ? last.endedAt() : null;
         return lost != null && TaskRuns.runAttempt(schedule) == 0
                 ? Transitions.delayUntil(schedule, lost.plus(lease))
                 : schedule;
     }
 
-    private Optional<HaSchedule> updater(String task, String id, UnaryOperator<TaskRecord> step) {
+    private Optional<HaSchedule> update(String task, String id, UnaryOperator<TaskRecord> step) {
         return record(task, id)
                 .flatMap(record -> updater.apply(record.id(), current -> {
                     if (current.recurrence() == null || current.hasDormantSignature()) {
@@ -478,9 +460,7 @@ public final class Schedules {
         if (schedule == null) {
             throw new IllegalArgumentException(record + " is not a schedule");
         }
-        TaskAttempt last = record.attempts().isEmpty()
-                ? null
-                : record.attempts().get(record.attempts().size() - 1);
+        TaskAttempt last = TaskRuns.lastAttempt(record);
         return new HaSchedule(
                 registry.currentName(task),
                 idOf(record),

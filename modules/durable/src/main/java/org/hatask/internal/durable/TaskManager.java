@@ -94,7 +94,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     @Override
     public @Nullable String check() {
-        return runtime.map(current -> current.worker.supervised().check()).orElse(null);
+        return runtime.map(current -> current.worker.runner().errors().check()).orElse(null);
     }
 
     private TaskRegistry registry() {
@@ -132,7 +132,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /** Records the shutdown in the running attempts. Claiming continues, because a running task may still need a durable child. */
     @Override
     public void stop() {
-        runtime.ifPresent(current -> current.worker.recordShutdown());
+        runtime.ifPresent(current -> current.worker.runner().recordShutdown());
     }
 
     /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */
@@ -261,13 +261,9 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * @param atMost the maximum number of tasks to change
      */
     public BulkResult cancelAll(String task, Set<TaskState> states, int atMost) {
-        return changeAll(
-                task,
-                states,
-                atMost,
-                record -> record.cancelRequested()
-                        ? Optional.empty()
-                        : Optional.of(Transitions.cancel(record, store().now())));
+        Function<TaskRecord, Optional<TaskRecord>> step = record ->
+                record.cancelRequested() ? Optional.empty() : Optional.of(Transitions.cancel(record, store().now()));
+        return changeAll(task, states, atMost, step);
     }
 
     /**
@@ -463,7 +459,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
 
     /** Returns how many outcomes on this node were dropped because their claim had ended. */
     public long supersededOutcomes() {
-        return runtime.map(current -> current.worker.supersededOutcomes()).orElse(0L);
+        return runtime.map(current -> current.worker.runner().supersededOutcomes())
+                .orElse(0L);
     }
 
     /** Notifies the result poller and the task poller of a stored change. */

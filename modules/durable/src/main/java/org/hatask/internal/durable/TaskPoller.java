@@ -75,9 +75,8 @@ final class TaskPoller {
         claimedTasks.resetFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
                 executableTasks(dependencies.cluster().view());
-        // A claim may return any mix of names, so the name with the least capacity limits the size of the claim. The
-        // first claim therefore
-        // includes only the names with the most capacity.
+        // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
+        // The first claim therefore includes only the names with the most capacity.
         boolean more = claim(worker, executable, true) | claim(worker, executable, false);
         Map<String, Integer> freedSlots = claimedTasks.resetFreedSlots();
         freedSlots.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
@@ -158,13 +157,10 @@ final class TaskPoller {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
             if (task.isStored() && hasRole(view, task) && runner.admits(task)) {
+                Set<String> others = otherEligibleNodes(view, task);
                 executable.put(
                         task.name(),
-                        new ClaimRequest.Claimable(
-                                task.signature(),
-                                runner.epoch(task),
-                                otherEligibleNodes(view, task),
-                                task.onNodeLoss()));
+                        new ClaimRequest.Claimable(task.signature(), runner.epoch(task), others, task.onNodeLoss()));
             }
         }
         return executable;

@@ -245,13 +245,8 @@ final class TaskSupervisor implements ClusterListener {
             List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
                     .toList();
-            List<TaskRecord> decided = new ArrayList<>();
-            for (TaskRecord task : abandoned) {
-                decided.add(
-                        task.state() == TaskState.LEASED
-                                ? Transitions.release(task, store.now())
-                                : recoverRunning(task, store.now()));
-            }
+            List<TaskRecord> decided =
+                    abandoned.stream().map(task -> recover(task, store.now())).toList();
             recovered = reportReassignments(abandoned, decided, replace(store, decided));
             any |= recovered > 0;
         } while (recovered > 0);
@@ -269,16 +264,16 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /**
-     * Records the running attempt as lost. If this finishes a scheduled run, the next run is delayed by one lease length, because the node
-     * may only be paused or disconnected.
+     * Releases a task that has not started, or records its attempt as lost. If this finishes a scheduled run, the next run is delayed by one
+     * lease length, because the node may only be paused or disconnected.
      */
-    private TaskRecord recoverRunning(TaskRecord task, Instant now) {
-        TaskRecord after = Transitions.markLost(
-                task,
-                now,
-                "Node " + nodeOf(task)
-                        + " died or was disconnected while executing the task. The outcome of the attempt is unknown.",
-                DEATHS_TO_PARK);
+    private TaskRecord recover(TaskRecord task, Instant now) {
+        if (task.state() == TaskState.LEASED) {
+            return Transitions.release(task, now);
+        }
+        String reason = "Node " + nodeOf(task)
+                + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
+        TaskRecord after = Transitions.markLost(task, now, reason, DEATHS_TO_PARK);
         return hasRunFinished(task, after) ? Transitions.delayUntil(after, now.plus(lease.length())) : after;
     }
 

@@ -11,12 +11,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.Supervised;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +69,6 @@ final class TaskWorker {
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
             TaskManager.DurableDependencies dependencies,
-            TaskRegistry registry,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
@@ -77,16 +76,14 @@ final class TaskWorker {
         this.storeMonitor = storeMonitor;
         this.settings = settings;
         this.nanoTime = nanoTime;
+        TaskRegistry registry = dependencies.registry().get();
         String incarnation = dependencies.cluster().view().self().incarnation();
         pollJob = new PeriodicJob(this::poll, pollerThread, storeMonitor);
         tickJob = new PeriodicJob(this::tick, tickThread, storeMonitor);
         lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
-        claimedTasks = new ClaimedTasks(
-                settings.concurrency(),
-                task -> registry.find(task)
-                        .filter(TaskDefinition::hasStorableSchedule)
-                        .isPresent(),
-                dependencies.executor());
+        Predicate<String> isScheduled = task ->
+                registry.find(task).filter(TaskDefinition::hasStorableSchedule).isPresent();
+        claimedTasks = new ClaimedTasks(settings.concurrency(), isScheduled, dependencies.executor());
         runner = new AttemptRunner(
                 store,
                 lease,
@@ -113,12 +110,8 @@ final class TaskWorker {
         return lease;
     }
 
-    Supervised supervised() {
-        return runner.errors();
-    }
-
-    long supersededOutcomes() {
-        return runner.supersededOutcomes();
+    AttemptRunner runner() {
+        return runner;
     }
 
     private void onLeaseChanged() {
@@ -186,11 +179,6 @@ final class TaskWorker {
     void onEngineFailure() {
         runner.onEngineFailure();
         drain();
-    }
-
-    /** See {@link AttemptRunner#recordShutdown}. */
-    void recordShutdown() {
-        runner.recordShutdown();
     }
 
     /** Returns whether a task of this name could start on this node now. */

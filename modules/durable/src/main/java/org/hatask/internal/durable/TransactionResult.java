@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,44 +13,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionResult<T extends @Nullable Object> extends CompletableFuture<T> {
 
-    private final SubmittingTransaction transaction;
+    private final String task;
 
-    /** The state that this future shares with all its dependent futures. */
-    private static final class SubmittingTransaction {
-
-        private final String task;
-        private volatile @Nullable Thread thread = Thread.currentThread();
-
-        SubmittingTransaction(String task) {
-            this.task = task;
-        }
-
-        void rejectWaitBeforeCommit() {
-            if (thread == Thread.currentThread()) {
-                throw new IllegalStateException("Task " + task
-                        + " starts only after the current transaction commits, so waiting for its result inside the transaction"
-                        + " would deadlock. Wait for the result after the commit.");
-            }
-        }
-    }
+    /** The thread of the submitting transaction, or null after its completion. Shared with all dependent futures. */
+    private final AtomicReference<@Nullable Thread> submitter;
 
     /** @param task the name of the task, which the calling thread has just submitted */
     TransactionResult(String task) {
-        this(new SubmittingTransaction(task));
+        this(task, new AtomicReference<>(Thread.currentThread()));
     }
 
-    private TransactionResult(SubmittingTransaction transaction) {
-        this.transaction = transaction;
+    private TransactionResult(String task, AtomicReference<@Nullable Thread> submitter) {
+        this.task = task;
+        this.submitter = submitter;
     }
 
     /** Allows blocking waits, because the transaction has completed or there was none. */
     void markTransactionCompleted() {
-        transaction.thread = null;
+        submitter.set(null);
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new TransactionResult<>(transaction);
+        return new TransactionResult<>(task, submitter);
     }
 
     @Override
@@ -71,8 +57,10 @@ final class TransactionResult<T extends @Nullable Object> extends CompletableFut
     }
 
     private void rejectWaitBeforeCommit() {
-        if (!isDone()) {
-            transaction.rejectWaitBeforeCommit();
+        if (!isDone() && submitter.get() == Thread.currentThread()) {
+            throw new IllegalStateException("Task " + task
+                    + " starts only after the current transaction commits, so waiting for its result inside the transaction"
+                    + " would deadlock. Wait for the result after the commit.");
         }
     }
 }

@@ -93,11 +93,8 @@ public final class Transitions {
      * counts as a failed attempt, because the same error may occur in every attempt.
      */
     static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String reason) {
-        return markFailed(
-                task,
-                now,
-                new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, reason, null),
-                TaskRuns.rerunsOnNodeLoss(task) ? Duration.ZERO : null);
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, reason, null);
+        return markFailed(task, now, failure, TaskRuns.rerunsOnNodeLoss(task) ? Duration.ZERO : null);
     }
 
     /**
@@ -125,13 +122,10 @@ public final class Transitions {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
             draft.nodeDeaths = task.nodeDeaths() + (counts ? 1 : 0);
             if (counts && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
-                draft.failure = new TaskFailure(
-                        TaskFailure.Kind.POISON,
-                        draft.nodeDeaths
-                                + " nodes died while executing this task or its nested calls, the last one in attempt "
-                                + task.attempt()
-                                + ". Make sure that the task cannot crash a node, and then retry the task.",
-                        null);
+                String message = draft.nodeDeaths
+                        + " nodes died while executing this task or its nested calls, the last one in attempt "
+                        + task.attempt() + ". Make sure that the task cannot crash a node, and then retry the task.";
+                draft.failure = new TaskFailure(TaskFailure.Kind.POISON, message, null);
                 draft.endClaim(TaskState.PARKED, now);
             } else {
                 continueOrFail(task, draft, now, reason);
@@ -145,10 +139,8 @@ public final class Transitions {
         } else if (TaskRuns.rerunsOnNodeLoss(task)) {
             draft.endClaim(TaskState.PENDING, now);
         } else {
-            draft.failure = new TaskFailure(
-                    TaskFailure.Kind.OUTCOME_UNKNOWN,
-                    reason + " The task is not started again, because it has onNodeLoss = FAIL.",
-                    null);
+            String message = reason + " The task is not started again, because it has onNodeLoss = FAIL.";
+            draft.failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null);
             draft.endClaim(TaskState.FAILED, now);
         }
     }
@@ -222,12 +214,9 @@ public final class Transitions {
             String last = task.failure() == null
                     ? ""
                     : ", last error: " + task.failure().message();
-            draft.failure = new TaskFailure(
-                    TaskFailure.Kind.EXPIRED,
-                    "The time to live expired before "
-                            + (task.attempt() == 0 ? "the first attempt" : "the next attempt") + " (" + task.attempt()
-                            + " attempts made" + last + ").",
-                    null);
+            String message = "The time to live expired before the %s attempt (%s attempts made%s)."
+                    .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
+            draft.failure = new TaskFailure(TaskFailure.Kind.EXPIRED, message, null);
             draft.endClaim(TaskState.FAILED, now);
         });
     }

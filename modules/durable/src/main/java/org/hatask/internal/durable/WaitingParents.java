@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -43,7 +42,7 @@ final class WaitingParents {
     private final TaskStore store;
     private final TaskManager.DurableDependencies dependencies;
     private final TaskExecutor executor;
-    private final Executor callbacks;
+
     private final Predicate<String> hasSlot;
     private final LongSupplier nanoTime;
     private Set<TaskContext> stalled = Set.of();
@@ -58,7 +57,7 @@ final class WaitingParents {
         this.store = store;
         this.dependencies = dependencies;
         this.executor = dependencies.executor();
-        this.callbacks = dependencies.callbacks();
+
         this.hasSlot = hasSlot;
         this.nanoTime = nanoTime;
     }
@@ -129,7 +128,7 @@ final class WaitingParents {
         waits.forEach((result, wait) -> {
             TaskRecord child = blocked.get(wait.childId());
             if (child != null && stalled.contains(wait.parent())) {
-                callbacks.execute(() -> result.completeExceptionally(deadlockException(wait, child)));
+                dependencies.callbacks().execute(() -> result.completeExceptionally(deadlockException(wait, child)));
             }
         });
     }

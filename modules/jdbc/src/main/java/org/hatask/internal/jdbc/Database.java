@@ -52,13 +52,12 @@ public enum Database {
         return this == POSTGRESQL || this == MYSQL;
     }
 
-    /** An insert that skips an existing row if the database {@link #ignoresDuplicates}. */
-    public interface Insert {
-        void run() throws SQLException;
-    }
-
-    /** Inserts one row unless the row exists. The connection's current transaction stays usable in both cases. */
-    public void insertIfAbsent(Connection connection, Insert insert) throws SQLException {
+    /**
+     * Inserts one row unless the row exists. The connection's current transaction stays usable in both cases.
+     *
+     * @param insert skips an existing row itself if the database {@link #ignoresDuplicates}
+     */
+    public void insertIfAbsent(Connection connection, SqlCallback.Action insert) throws SQLException {
         if (ignoresDuplicates()) {
             insert.run();
             return;
@@ -67,7 +66,7 @@ public enum Database {
         try {
             insert.run();
         } catch (SQLException e) {
-            if (e.getSQLState() == null || !e.getSQLState().startsWith("23")) {
+            if (!SqlStates.isConstraintViolation(e)) {
                 throw e;
             }
             connection.rollback(before);

@@ -34,16 +34,12 @@ public final class DedicatedConnection {
     private final Database database;
 
     /** Restores the driver's settings, last change first, before a borrowed connection returns to its pool. */
-    private final Deque<Undo> changes = new ArrayDeque<>();
+    private final Deque<SqlCallback.Action> changes = new ArrayDeque<>();
 
     private long plansDiscardedNanos = System.nanoTime();
     private boolean readCommitted;
     private long waitTimeoutSeconds;
     private boolean supportsNetworkTimeout = true;
-
-    private interface Undo {
-        void run() throws SQLException;
-    }
 
     private DedicatedConnection(Connection connection, Database database) {
         this.connection = connection;

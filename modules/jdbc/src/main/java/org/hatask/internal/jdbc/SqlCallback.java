@@ -11,4 +11,9 @@ import java.sql.SQLException;
 public interface SqlCallback<R, T> {
 
     T run(R resource) throws SQLException;
+
+    /** A callback without a resource or a result. */
+    interface Action {
+        void run() throws SQLException;
+    }
 }

@@ -45,8 +45,13 @@ public final class SqlStates {
         return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
     }
 
+    /** Returns whether a constraint rejected a row, for example because of a duplicate key. */
+    public static boolean isConstraintViolation(SQLException e) {
+        return hasClass(e, "23");
+    }
+
     static boolean isDataError(SQLException e) {
-        return hasClass(e, "22") || hasClass(e, "23");
+        return hasClass(e, "22") || isConstraintViolation(e);
     }
 
     private static boolean hasClass(SQLException e, String stateClass) {

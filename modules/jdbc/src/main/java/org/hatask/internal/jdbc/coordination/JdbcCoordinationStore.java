@@ -1,10 +1,13 @@
 package org.hatask.internal.jdbc.coordination;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +84,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     /** Bounds the session ids, so that their sum fits into a {@code long}. */
     private static final long MAX_SESSION_ID = 1L << 48;
 
-    private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
+    private static final CompletableFuture<Boolean> DONE = completedFuture(true);
 
     private final JdbcCoordinationSettings settings;
     private final Loop loop;
@@ -101,7 +104,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     private @Nullable JdbcSession lastSession;
 
     /** Completes when the most recently queued request has finished. */
-    private CompletableFuture<?> requests = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> requests = completedFuture(null);
 
     private Set<Long> sessions = Set.of();
     private Instant heartbeatAt = Instant.EPOCH;
@@ -209,7 +212,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 .thenCompose(renewedOk -> {
                     if (!renewedOk) {
                         onSessionLost();
-                        return CompletableFuture.completedFuture(false);
+                        return completedFuture(false);
                     }
                     lastSession = next;
                     next.recordRenewal(sentNanos);
@@ -220,7 +223,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                     connecting = false;
                     if (session == null) {
                         loop.schedule(retryDelay, this::connect);
-                        retryDelay = min(retryDelay.multipliedBy(2), MAX_RETRY_DELAY);
+                        retryDelay = Collections.min(List.of(retryDelay.multipliedBy(2), MAX_RETRY_DELAY));
                     }
                 })
                 .whenComplete(loop::reportFailure);
@@ -376,7 +379,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         CompletableFuture<Boolean> polled = current == null ? DONE : request(current, this::refresh, () -> false);
         polled.thenRun(() -> {
                     loop.schedule(pollDelay, this::poll);
-                    pollDelay = min(pollDelay.multipliedBy(2), pollInterval());
+                    pollDelay = Collections.min(List.of(pollDelay.multipliedBy(2), pollInterval()));
                 })
                 .whenComplete(loop::reportFailure);
     }
@@ -393,10 +396,6 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             }
             return reload();
         });
-    }
-
-    private static Duration min(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
     }
 
     /** Reports an unresponsive database. Such a database causes no error until a timeout expires. */
@@ -435,8 +434,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         CompletableFuture<T> response = new CompletableFuture<>();
         Runnable enqueue = () -> requests = requests.handle((done, error) -> true)
                 .thenCompose(next -> session == requester ? renewIfDue(requester) : DONE)
-                .thenCompose(next ->
-                        session == requester ? request.get() : CompletableFuture.completedFuture(fallback.get()))
+                .thenCompose(next -> session == requester ? request.get() : completedFuture(fallback.get()))
                 .handle((value, error) ->
                         response.complete(error == null ? value : fallbackAfterFailure(error, fallback.get())))
                 .whenComplete(loop::reportFailure);
@@ -465,7 +463,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
      */
     private CompletableFuture<StoreResponse> write(JdbcSession requester, List<StoreWrite> writes, boolean fresh) {
         if (session != requester) {
-            return CompletableFuture.completedFuture(failureResponse(requester));
+            return completedFuture(failureResponse(requester));
         }
         StoreContents before = watches.contents();
         ApplyResult outcome = before.apply(writes, requester.id(), nextRevision(), now());
@@ -473,13 +471,11 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         if (changesNothing && !fresh) {
             return refresh().thenCompose(read -> write(requester, writes, true));
         } else if (changesNothing) {
-            return CompletableFuture.completedFuture(
-                    outcome.result() == ResultCode.DONE
+            ResultCode result = outcome.result();
+            return completedFuture(
+                    result == ResultCode.DONE
                             ? StoreResponse.done(now())
-                            : StoreResponse.failure(
-                                    outcome.result(),
-                                    outcome.failedIndex(),
-                                    outcome.result().name()));
+                            : StoreResponse.failure(result, outcome.failedIndex(), result.name()));
         }
         return execute(tables -> outcome.modified()
                         ? tables.replace(before.revision(), outcome.contents(), requester.id())
@@ -493,7 +489,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                     if (outcome.modified()) {
                         updateCache(outcome.contents());
                     }
-                    return CompletableFuture.completedFuture(StoreResponse.done(now()));
+                    return completedFuture(StoreResponse.done(now()));
                 });
     }
 
@@ -556,11 +552,11 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 .map(path -> StoreWrite.create(path, new byte[0]))
                 .toList();
         return missing.isEmpty()
-                ? CompletableFuture.completedFuture(StoreResponse.done(null))
+                ? completedFuture(StoreResponse.done(null))
                 : write(requester, missing, false)
                         .thenCompose(response -> response.result() == ResultCode.EXISTS
                                 ? createMissingNow(requester, requestedPaths)
-                                : CompletableFuture.completedFuture(response));
+                                : completedFuture(response));
     }
 
     // Store interface
@@ -592,8 +588,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     @Override
     public Duration pollInterval() {
-        Duration latest = POLL_DELAY_PER_NODE.multipliedBy(sessions.size());
-        return latest.compareTo(MAX_POLL_DELAY) > 0 ? latest : MAX_POLL_DELAY;
+        return Collections.max(List.of(POLL_DELAY_PER_NODE.multipliedBy(sessions.size()), MAX_POLL_DELAY));
     }
 
     @Override

@@ -58,11 +58,9 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
                 SqlDialect currentDialect = dialect == null ? newDialect(connection.database()) : dialect;
                 dialect = currentDialect;
                 if (!tablesChecked) {
-                    settings.schema()
-                            .ensure(
-                                    connection,
-                                    settings.createTables(),
-                                    PROBES.stream().map(currentDialect::sql).toList());
+                    List<String> probes =
+                            PROBES.stream().map(currentDialect::sql).toList();
+                    settings.schema().ensure(connection, settings.createTables(), probes);
                     tablesChecked = true;
                 }
                 // These tables stay small, so a cached plan stays good.
@@ -78,10 +76,9 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
 
     private SqlDialect newDialect(Database database) {
         String table = settings.table();
-        return new SqlDialect(
-                database,
-                table,
-                Map.of("clusters", table, "sessions", table + "_session", "now", database.nowExpression()));
+        Map<String, String> placeholders =
+                Map.of("clusters", table, "sessions", table + "_session", "now", database.nowExpression());
+        return new SqlDialect(database, table, placeholders);
     }
 
     /** Runs a query with the parameter {@code cluster}. */
@@ -150,8 +147,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
         try {
             update(sql, Map.of("revision", first.revision(), "records", RecordsJson.write(first)));
         } catch (SQLException e) {
-            if (database().ignoresDuplicates()
-                    || !String.valueOf(e.getSQLState()).startsWith("23")) {
+            if (database().ignoresDuplicates() || !SqlStates.isConstraintViolation(e)) {
                 throw e;
             }
         }
@@ -179,15 +175,10 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
 
     @Override
     public void openSession(long session) throws SQLException {
+        long timeout = settings.sessionTimeout().toMillis();
         update(
                 "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {now} + :timeout)",
-                Map.of(
-                        "session",
-                        session,
-                        "node",
-                        settings.nodeId(),
-                        "timeout",
-                        settings.sessionTimeout().toMillis()));
+                Map.of("session", session, "node", settings.nodeId(), "timeout", timeout));
     }
 
     @Override

@@ -119,8 +119,7 @@ final class FenceLock {
      */
     LockState inspect(long epoch) throws SQLException {
         if (database == Database.OTHER) {
-            return new Held(
-                    Held.UNKNOWN, "HA Task cannot identify lock holders in this database", Held.TERMINATE_REMEDY);
+            return Held.uninspected("HA Task cannot identify lock holders in this database");
         }
         List<long[]> committed = read(Connection.TRANSACTION_READ_COMMITTED, select("passes"));
         long passes = committed.isEmpty() ? Held.UNKNOWN : committed.get(0)[0];
@@ -161,18 +160,15 @@ final class FenceLock {
         if (database == Database.POSTGRESQL) {
             // The statement checks the locks again. Otherwise, after a pause of this node, it could terminate a later
             // transaction of the session.
+            String sql = "SELECT CAST(pg_terminate_backend(pid) AS INT) " + FROM_LOCK_OWNERS + " AND pid = :session";
             Map<String, Object> parameters = parameters();
             parameters.put("session", session);
-            query(
-                    "SELECT CAST(pg_terminate_backend(pid) AS INT) " + FROM_LOCK_OWNERS + " AND pid = :session",
-                    parameters);
+            query(sql, parameters);
             return;
         }
         try {
-            execute(
-                    database == Database.MYSQL
-                            ? "KILL CONNECTION " + session
-                            : "SELECT ABORT_SESSION(" + session + ")");
+            execute((database == Database.MYSQL ? "KILL CONNECTION %s" : "SELECT ABORT_SESSION(%s)")
+                    .formatted(session));
         } catch (SQLException e) {
             // ER_NO_SUCH_THREAD: the session has already ended.
             if (database != Database.MYSQL || e.getErrorCode() != 1094) {

@@ -180,12 +180,7 @@ final class FenceMonitor {
             }
             // If the inspection must borrow its connection, the waiters themselves may have taken the last one.
             if (fence.blocked == null && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS && source.borrows()) {
-                block(
-                        fence,
-                        new Held(
-                                Held.UNKNOWN,
-                                "no connection was available to inspect the lock",
-                                Held.TERMINATE_REMEDY));
+                block(fence, Held.uninspected("no connection was available to inspect the lock"));
             }
             if (fence.blocked == null
                     ? fence.stalledTicks >= INSPECT_AFTER_TICKS
@@ -226,7 +221,7 @@ final class FenceMonitor {
             }
         } catch (SQLException | RuntimeException | Error e) {
             log.debug("Inspecting the locks of the fence table {} failed", table, e);
-            Held unknown = new Held(Held.UNKNOWN, "inspecting the lock failed (" + e + ")", Held.TERMINATE_REMEDY);
+            Held unknown = Held.uninspected("inspecting the lock failed (" + e + ")");
             due.keySet().forEach(fence -> record(fence, unknown));
         } finally {
             synchronized (this) {
@@ -264,14 +259,8 @@ final class FenceMonitor {
             removeIfUnused(fence);
         } else if (++fence.heldInspections > 1 && fence.stalledTicks >= BLOCKED_AFTER_TICKS) {
             // One result is not enough: after a pause of the database, the lock may belong to a waiter of this node.
-            block(
-                    fence,
-                    state instanceof Held held
-                            ? held
-                            : new Held(
-                                    Held.UNKNOWN,
-                                    "the database is still rolling that transaction back",
-                                    "Try again later."));
+            Held rollingBack = Held.temporarily("the database is still rolling that transaction back");
+            block(fence, state instanceof Held held ? held : rollingBack);
         }
     }
 
@@ -442,7 +431,7 @@ final class FenceMonitor {
                     }
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
-                    rejection = new Held(Held.UNKNOWN, "the wait was interrupted", "Try again later.");
+                    rejection = Held.temporarily("the wait was interrupted");
                 }
                 throwIfRejected(null);
             }

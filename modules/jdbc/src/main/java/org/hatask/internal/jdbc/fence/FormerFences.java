@@ -1,7 +1,5 @@
 package org.hatask.internal.jdbc.fence;
 
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -15,6 +13,8 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.DedicatedConnection;
+import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
 import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
@@ -122,18 +122,13 @@ final class FormerFences {
      * harmless, because a row that this query misses is only raised again.
      */
     private Map<String, Long> committedEpochs(DedicatedConnection own, String name) throws SQLException {
-        return own.inTransaction(same -> {
-            Map<String, Long> epochs = new HashMap<>();
-            try (PreparedStatement select =
-                    own.jdbc().prepareStatement("SELECT name, epoch FROM " + table + " WHERE name LIKE ?")) {
-                select.setString(1, name + "%");
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        epochs.put(rows.getString(1), rows.getLong(2));
-                    }
-                }
-            }
-            return epochs;
-        });
+        SqlSession session =
+                new SqlSession(own.jdbc(), new SqlDialect(own.database(), table, Map.of("table", table)), 0, true);
+        String sql = "SELECT name, epoch FROM {table} WHERE name LIKE :prefix";
+        Map<String, Long> epochs = new HashMap<>();
+        own.inTransaction(same -> session.query(
+                        sql, Map.of("prefix", name + "%"), row -> Map.entry(row.getString(1), row.getLong(2))))
+                .forEach(row -> epochs.put(row.getKey(), row.getValue()));
+        return epochs;
     }
 }

@@ -28,6 +28,16 @@ sealed interface LockState {
         static final long UNKNOWN = -1;
 
         static final String TERMINATE_REMEDY = "Terminate the transaction that locks the row, or stop its process.";
+
+        /** Returns the state of a lock that could not be inspected. */
+        static Held uninspected(String reason) {
+            return new Held(UNKNOWN, reason, TERMINATE_REMEDY);
+        }
+
+        /** Returns the state of a lock that needs no action of an operator. */
+        static Held temporarily(String reason) {
+            return new Held(UNKNOWN, reason, "Try again later.");
+        }
     }
 
     /**

@@ -14,6 +14,7 @@ import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.TableName;
 import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
@@ -129,9 +130,11 @@ public final class TableFence implements JdbcFence, InitializingBean {
         }
         requireTransaction(name);
         try {
-            TaskContext.find().ifPresent(task -> raiseFormerFences(task, name, epoch));
-            Waiter waiter = monitor.enter(
-                    name, epoch, TaskContext.find().map(TaskContext::isDurable).orElse(false));
+            TaskContext task = TaskContext.find().orElse(null);
+            if (task != null) {
+                raiseFormerFences(task, name, epoch);
+            }
+            Waiter waiter = monitor.enter(name, epoch, task != null && task.isDurable());
             try {
                 jdbc.execute((ConnectionCallback<@Nullable Void>) connection -> {
                     lock(new FenceLock(connection, databaseOf(connection), table, name), waiter, name, epoch);
@@ -234,9 +237,14 @@ public final class TableFence implements JdbcFence, InitializingBean {
         monitor.prepare();
     }
 
+    /** Returns the script that creates the table. */
+    static String ddl(Database database, String table) {
+        return new Schema("org/hatask/fence", DEFAULT_TABLE, table).script(database);
+    }
+
     private void createTable(Statement statement, Database found) {
         try {
-            statement.execute(FenceTable.ddl(found, table));
+            statement.execute(ddl(found, table));
         } catch (SQLException e) {
             // Another node may be creating the table, or the user may lack the privilege. The next query checks whether
             // the table exists.
@@ -277,7 +285,12 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private void createRow(FenceLock row, Waiter waiter, String name, long epoch) throws SQLException {
         waiter.awaitTurnToCreate();
         row.create(waiter, epoch);
-        runAfterCommit(() -> committed.add(name));
+        register(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                committed.add(name);
+            }
+        });
     }
 
     private static StaleEpochException staleEpoch(String name, long epoch, OptionalLong newer) {
@@ -295,15 +308,6 @@ public final class TableFence implements JdbcFence, InitializingBean {
             @Override
             public void beforeCommit(boolean readOnly) {
                 throw rejection;
-            }
-        });
-    }
-
-    private static void runAfterCommit(Runnable action) {
-        register(new TransactionSynchronization() {
-            @Override
-            public void afterCommit() {
-                action.run();
             }
         });
     }
@@ -328,7 +332,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         return new FenceTableException(
                 "The fence table " + table + " is missing or has an unexpected structure: " + sqlError.getMessage(),
                 "Create the table in the database of the data source, for example in a migration:\n\n"
-                        + FenceTable.ddl(detected, table)
+                        + ddl(detected, table)
                         + "\n\nIf the table exists, check its columns and the privileges of the database user.",
                 cause);
     }

@@ -118,13 +118,11 @@ final class ApplicationTransaction {
                 T result = work.run(session);
                 TransactionScope.recordWrite(key);
                 return result;
-            } catch (SQLException e) {
-                RuntimeException failure = connections.translate(e);
+            } catch (SQLException | RuntimeException e) {
+                RuntimeException failure =
+                        e instanceof SQLException sql ? connections.translate(sql) : (RuntimeException) e;
                 TransactionScope.preventCommit(failure);
                 throw failure;
-            } catch (RuntimeException e) {
-                TransactionScope.preventCommit(e);
-                throw e;
             } finally {
                 holder.released();
             }

@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.Lease;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +60,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                     "recurrence",
                     task -> task.recurrence() == null ? null : TaskJson.writeRecurrence(Recurrence.of(task))),
             text(EncryptedColumns.UPDATE_KEY, task -> null),
-            text("worker", task -> worker(task.lease())),
-            text("node_id", task -> nodeId(task.lease())));
+            text("worker", task -> task.lease() == null ? null : task.lease().worker()),
+            text("node_id", task -> task.lease() == null ? null : task.lease().nodeId()));
 
     static final List<Column> ALL =
             Stream.concat(FIXED.stream(), CHANGING.stream()).toList();
@@ -99,14 +98,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     private static @Nullable Long millis(@Nullable Instant time) {
         return time == null ? null : time.toEpochMilli();
-    }
-
-    private static @Nullable String worker(@Nullable Lease lease) {
-        return lease == null ? null : lease.worker();
-    }
-
-    private static @Nullable String nodeId(@Nullable Lease lease) {
-        return lease == null ? null : lease.nodeId();
     }
 
     /** Returns a comma-separated list with one SQL expression for each column. */

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Quarantines corrupt rows by prefixing their state, so that the store ignores them until an operator has fixed them.
  * Only the node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
  */
-final class CorruptRowQuarantine {
+record CorruptRowQuarantine(TaskStoreConnections connections) {
 
     private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
@@ -36,12 +36,6 @@ final class CorruptRowQuarantine {
 
     private static final String ALSO_IN_HISTORY =
             "SELECT t.id, t.version, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
-
-    private final TaskStoreConnections connections;
-
-    CorruptRowQuarantine(TaskStoreConnections connections) {
-        this.connections = connections;
-    }
 
     /** Quarantines the corrupt rows and returns the tasks of the other rows. */
     List<TaskRecord> filter(TaskRows rows) {

@@ -194,21 +194,17 @@ final class JdbcClaim {
                 break;
             }
             List<ClaimCandidate> found = candidates(session, remaining, window);
-            lock(
-                    found.stream()
-                            .filter(task -> task.claimable() && tried.add(task.id()))
-                            .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
-                            .toList(),
-                    locked);
+            List<ClaimCandidate> untried = found.stream()
+                    .filter(task -> task.claimable() && tried.add(task.id()))
+                    .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
+                    .toList();
+            lock(untried, locked);
             Map<String, Long> sizes =
                     found.stream().collect(Collectors.groupingBy(ClaimCandidate::task, Collectors.counting()));
             remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
         List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
-        session.batch(
-                TaskUpdates.UPDATE,
-                claimed,
-                task -> Column.values(Column.CHANGING, task, connections.encryptedColumns()));
+        session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.CHANGING, task));
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
@@ -243,16 +239,13 @@ final class JdbcClaim {
         for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
             List<ClaimCandidate> part = candidates.subList(from, to);
+            List<String> ids = part.stream().map(ClaimCandidate::id).toList();
+            List<String> versions =
+                    part.stream().map(task -> task.id() + "/" + task.version()).toList();
+            String worker = request.holder().worker();
             locked.select(
                     LOCK_UNCHANGED,
-                    Map.of(
-                            "ids", part.stream().map(ClaimCandidate::id).toList(),
-                            "idsWithVersions",
-                                    part.stream()
-                                            .map(task -> task.id() + "/" + task.version())
-                                            .toList(),
-                            "worker", request.holder().worker(),
-                            "atMost", missing(locked)));
+                    Map.of("ids", ids, "idsWithVersions", versions, "worker", worker, "atMost", missing(locked)));
             from = to;
         }
     }

@@ -35,17 +35,6 @@ public record JdbcStoreSettings(
         }
     }
 
-    /** Creates settings without encryption. */
-    public JdbcStoreSettings(
-            String dataSourceName,
-            String table,
-            String cluster,
-            int maxPayload,
-            Duration statementTimeout,
-            boolean createTables) {
-        this(dataSourceName, table, cluster, maxPayload, statementTimeout, createTables, Encryption.NONE);
-    }
-
     /** Returns the schema of the task tables. */
     public Schema schema() {
         return new Schema("org/hatask/durable/jdbc", DEFAULT_TABLE, table);

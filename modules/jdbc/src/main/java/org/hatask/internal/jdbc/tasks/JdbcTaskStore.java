@@ -219,9 +219,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
                     tasks.get(0).task(), new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
         }
         // A task with a key may wait for another transaction, and would block its whole commit group.
-        boolean mayGroup =
-                tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL;
-        if (mayGroup) {
+        if (tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL) {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
         return tasks.stream().anyMatch(task -> task.key() != null) ? insertWithKeys(tasks) : insert(tasks);

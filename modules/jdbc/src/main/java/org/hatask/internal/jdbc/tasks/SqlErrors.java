@@ -33,12 +33,8 @@ final class SqlErrors {
         if (SqlStates.isSchemaError(e) || translated instanceof BadSqlGrammarException) {
             return tablesException(e, database);
         }
-        return translated instanceof DataIntegrityViolationException || isTooLarge(e)
-                ? new TaskStoreException(
-                        "The database of durable tasks (data source " + settings.dataSourceName()
-                                + ") rejected the data: " + e.getMessage(),
-                        e)
-                : unavailable(e);
+        boolean rejected = translated instanceof DataIntegrityViolationException || isTooLarge(e);
+        return rejected ? new TaskStoreException(describe("rejected the data", e), e) : unavailable(e);
     }
 
     /**
@@ -48,18 +44,21 @@ final class SqlErrors {
     StoreUnavailableException unavailable(SQLException e) {
         if (SqlStates.isRolledBack(e) || isTransactionAborted(e)) {
             return new StoreUnavailableException(
-                    "The database of durable tasks (data source " + settings.dataSourceName()
-                            + ") rolled the transaction back: " + e.getMessage()
+                    describe("rolled the transaction back", e)
                             + ". Nothing was changed, and the operation can be retried.",
                     e);
         }
         return new StoreUnavailableException(
-                "The database of durable tasks (data source " + settings.dataSourceName()
-                        + ") is unavailable: " + e.getMessage()
+                describe("is unavailable", e)
                         + ". The operation may or may not have taken effect. Check that the database is running, "
                         + "that it accepts writes and new connections, and that ha.task-store.statement-timeout ("
                         + Durations.format(settings.statementTimeout()) + ") is long enough.",
                 e);
+    }
+
+    private String describe(String event, SQLException e) {
+        return "The database of durable tasks (data source " + settings.dataSourceName() + ") " + event + ": "
+                + e.getMessage();
     }
 
     private TaskTablesException tablesException(SQLException e, @Nullable Database database) {

@@ -14,7 +14,7 @@ import org.hatask.spi.TaskRecord;
  * Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention period.
  * Thread-safe.
  */
-final class TaskHistory {
+record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
     /** Rows per transaction: enough to be cheap, and few enough to keep the transaction short. */
     private static final int BATCH = 100;
@@ -75,14 +75,6 @@ final class TaskHistory {
             WHERE id = :id AND version = :version AND NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = {history}.id)
             """;
 
-    private final TaskStoreConnections connections;
-    private final CorruptRowQuarantine quarantine;
-
-    TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
-        this.connections = connections;
-        this.quarantine = quarantine;
-    }
-
     /** Moves finished tasks to the history and skips locked rows. Returns whether more may be left. */
     boolean moveFinished() {
         for (int batch = 0; batch < MAX_BATCHES; batch++) {
@@ -119,10 +111,7 @@ final class TaskHistory {
     boolean moveBack(TaskRecord changed) {
         return connections.runInTransaction(session ->
                 session.update(DELETE_FOR_RETRY, Map.of("id", changed.id(), "version", changed.version())) > 0
-                        && session.update(
-                                        TaskInsertion.INSERT,
-                                        Column.values(Column.ALL, changed, connections.encryptedColumns()))
-                                > 0);
+                        && session.update(TaskInsertion.INSERT, connections.values(Column.ALL, changed)) > 0);
     }
 
     /** Deletes tasks that finished before the time, and their idempotency keys. Returns the number of tasks. */

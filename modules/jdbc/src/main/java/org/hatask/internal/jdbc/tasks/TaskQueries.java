@@ -29,7 +29,7 @@ import org.slf4j.event.Level;
  * a limited number of index entries for each name. The cost therefore depends on the number of names and not on the
  * number of tasks.
  */
-final class TaskQueries {
+record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
     private static final Logger log = LoggerFactory.getLogger(TaskQueries.class);
 
@@ -130,14 +130,6 @@ final class TaskQueries {
 
     private static final String RUNNING_CLUSTERS = "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {now}";
 
-    private final TaskStoreConnections connections;
-    private final CorruptRowQuarantine quarantine;
-
-    TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
-        this.connections = connections;
-        this.quarantine = quarantine;
-    }
-
     /**
      * Returns the parameters that select the names after this name. With only the strict bound, H2 would read every
      * index entry of the previous name.
@@ -162,11 +154,9 @@ final class TaskQueries {
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
         long unreadable = withoutKey;
         for (String task : names()) {
-            List<Count> counts = connections.query(
-                    COUNTS,
-                    Map.of("task", task, "atMost", TaskCounts.CAP),
-                    row -> new Count(row.getString(1), row.getLong(2)));
-            for (Count count : counts) {
+            Map<String, ?> parameters = Map.of("task", task, "atMost", TaskCounts.CAP);
+            for (Count count :
+                    connections.query(COUNTS, parameters, row -> new Count(row.getString(1), row.getLong(2)))) {
                 Optional<TaskState> state = TaskRows.state(count.state());
                 if (state.isPresent()) {
                     byTask.computeIfAbsent(OneLine.of(task), any -> new EnumMap<>(TaskState.class))
@@ -199,10 +189,8 @@ final class TaskQueries {
     }
 
     private Optional<Long> number(String sql, TaskQueue queue, int rowsAtMost) {
-        return connections.queryOne(
-                sql,
-                Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost),
-                row -> row.getLong(1));
+        Map<String, ?> parameters = Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost);
+        return connections.queryOne(sql, parameters, row -> row.getLong(1));
     }
 
     /** The waiting tasks of one name and signature. */

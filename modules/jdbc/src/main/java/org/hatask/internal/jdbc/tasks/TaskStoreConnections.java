@@ -18,6 +18,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,10 +124,8 @@ final class TaskStoreConnections implements AutoCloseable {
     /** Runs a statement like {@link #runAutoCommit(SqlCallback)}, but with a shorter time limit. */
     <T> T runAutoCommit(Duration atMost, SqlCallback<SqlSession, T> work) {
         StatementTimeouts requested = StatementTimeouts.of(atMost, Duration.ofSeconds(1));
-        return run(
-                ExecutionMode.AUTO_COMMIT,
-                requested.statementSeconds() < defaultTimeouts.statementSeconds() ? requested : defaultTimeouts,
-                work);
+        boolean shorter = requested.statementSeconds() < defaultTimeouts.statementSeconds();
+        return run(ExecutionMode.AUTO_COMMIT, shorter ? requested : defaultTimeouts, work);
     }
 
     /** Runs one statement at READ COMMITTED. The callback may run again after a rollback. */
@@ -207,6 +206,11 @@ final class TaskStoreConnections implements AutoCloseable {
 
     EncryptedColumns encryptedColumns() {
         return encryptedColumns;
+    }
+
+    /** Returns the parameters from {@link Column#values}, encrypted according to the settings. */
+    Map<String, Object> values(List<Column> columns, TaskRecord task) {
+        return Column.values(columns, task, encryptedColumns);
     }
 
     /** Returns a session on a connection of the application. */

@@ -19,7 +19,7 @@ import org.hatask.spi.TaskRecord;
  * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version
  * that was read. Thread-safe.
  */
-final class TaskUpdates {
+record TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
 
     /** Expects the parameters from {@link Column#values}. */
     static final String UPDATE = "UPDATE {tasks} SET "
@@ -56,16 +56,6 @@ final class TaskUpdates {
             SELECT ended.cluster, %s FROM ended JOIN c ON c.task_id = ended.id
             RETURNING id
             """.formatted(CHANGES, UNCHANGED_ROW, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
-
-    private final TaskStoreConnections connections;
-    private final TaskHistory history;
-    private final CorruptRowQuarantine quarantine;
-
-    TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
-        this.connections = connections;
-        this.history = history;
-        this.quarantine = quarantine;
-    }
 
     private static String newestValue(Column column) {
         return (Column.CHANGING.contains(column) ? "c." : "ended.") + column.name();
@@ -139,19 +129,15 @@ final class TaskUpdates {
      * are much cheaper than one statement per task. Returns the ids of the written tasks.
      */
     private Set<String> updateInPostgreSql(List<TaskRecord> sorted) {
-        List<TaskRecord> finished =
-                sorted.stream().filter(task -> task.state().isFinal()).toList();
-        List<TaskRecord> open =
-                sorted.stream().filter(task -> !task.state().isFinal()).toList();
+        List<TaskRecord> finished = new ArrayList<>();
+        List<TaskRecord> open = new ArrayList<>();
+        sorted.forEach(task -> (task.state().isFinal() ? finished : open).add(task));
         try {
             return updateAndFinish(open, finished);
         } catch (TaskStoreException e) {
             Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(finished), e);
-            return updateAndFinish(
-                    open,
-                    finished.stream()
-                            .filter(task -> !duplicates.contains(task.id()))
-                            .toList());
+            finished.removeIf(task -> duplicates.contains(task.id()));
+            return updateAndFinish(open, finished);
         }
     }
 
@@ -167,16 +153,15 @@ final class TaskUpdates {
     }
 
     private List<String> writeAll(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
-        return tasks.isEmpty()
-                ? List.of()
-                : session.query(
-                        sql,
-                        Column.arrays(Column.CHANGING, tasks, connections.encryptedColumns()),
-                        row -> row.getString("id"));
+        if (tasks.isEmpty()) {
+            return List.of();
+        }
+        return session.query(
+                sql, Column.arrays(Column.CHANGING, tasks, connections.encryptedColumns()), row -> row.getString("id"));
     }
 
     private Map<String, ?> values(TaskRecord task) {
-        return Column.values(Column.CHANGING, task, connections.encryptedColumns());
+        return connections.values(Column.CHANGING, task);
     }
 
     private static List<String> ids(List<TaskRecord> tasks) {

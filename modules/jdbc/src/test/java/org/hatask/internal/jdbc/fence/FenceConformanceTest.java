@@ -350,7 +350,7 @@ abstract class FenceConformanceTest {
                         .isThrownBy(other::afterPropertiesSet)
                         .satisfies(e -> {
                             assertThat(e.problem()).contains("other_fence");
-                            assertThat(e.remedy()).contains(FenceTable.ddl(database(), "other_fence"));
+                            assertThat(e.remedy()).contains(TableFence.ddl(database(), "other_fence"));
                         });
                 runScript("other_fence");
             }
@@ -513,7 +513,7 @@ abstract class FenceConformanceTest {
         try (Connection connection = dataSource.getConnection()) {
             ScriptUtils.executeSqlScript(
                     connection,
-                    new ByteArrayResource(FenceTable.ddl(database(), table).getBytes()));
+                    new ByteArrayResource(TableFence.ddl(database(), table).getBytes()));
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

@@ -79,7 +79,7 @@ abstract class FrozenWriterConformanceTest {
         admin.execute("DROP TABLE IF EXISTS ha_fence");
         admin.execute("DROP TABLE IF EXISTS entry");
         admin.execute("CREATE TABLE entry (epoch BIGINT)");
-        admin.execute(FenceTable.ddl(database(), "ha_fence"));
+        admin.execute(TableFence.ddl(database(), "ha_fence"));
         createGuest();
         former = new Node(new DriverManagerDataSource(url(), "guest", "guest"));
         survivor = new Node(pool());

@@ -28,8 +28,10 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
     @Test
     void theTablesAreMadeByThemselvesWithAnyName() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
-        JdbcTaskStore store =
-                open(pool, new JdbcStoreSettings("ledger", "ops.job$1", "shop", 1000, Duration.ofSeconds(30), false));
+        JdbcTaskStore store = open(
+                pool,
+                new JdbcStoreSettings(
+                        "ledger", "ops.job$1", "shop", 1000, Duration.ofSeconds(30), false, Encryption.NONE));
         store.afterPropertiesSet();
         store.afterPropertiesSet();
         TaskRecord task =

@@ -90,7 +90,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_task", "shop", MAX_PAYLOAD, timeout, false);
+        return new JdbcStoreSettings("ledger", "ha_task", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -219,7 +219,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     // Other clusters in the same tables
 
     private JdbcTaskStore storeOf(String cluster) {
-        return open(pool, new JdbcStoreSettings("ledger", "ha_task", cluster, 1000, Duration.ofSeconds(30), false));
+        return open(
+                pool,
+                new JdbcStoreSettings(
+                        "ledger", "ha_task", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE));
     }
 
     @Test
@@ -1044,8 +1047,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             }
         };
         String table = "late" + System.nanoTime() % 1_000_000;
-        JdbcTaskStore store =
-                open(late, new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true));
+        JdbcTaskStore store = open(
+                late,
+                new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
         store.afterPropertiesSet();
 
         reachable.set(true);

@@ -51,7 +51,14 @@ final class JdbcTaskStoreLoad {
             JdbcTemplate jdbc = new JdbcTemplate(pool);
             JdbcTaskStore store = new JdbcTaskStore(
                     pool,
-                    new JdbcStoreSettings("dataSource", "ha_task", "shop", 1024 * 1024, Duration.ofSeconds(30), false));
+                    new JdbcStoreSettings(
+                            "dataSource",
+                            "ha_task",
+                            "shop",
+                            1024 * 1024,
+                            Duration.ofSeconds(30),
+                            false,
+                            Encryption.NONE));
             JdbcTaskStoreLoad load = new JdbcTaskStoreLoad(store, jdbc, tasks, threads);
             load.run(100); // Warms up the JIT compiler.
             System.out.printf(

@@ -59,8 +59,8 @@ class PgBouncerTest {
         List<Map<String, Object>> before = transaction.execute(status -> jdbc.queryForList(SESSION_SETTINGS));
         assertThat(before).contains(Map.of("name", "transaction_isolation", "setting", "serializable"));
 
-        try (JdbcTaskStore store =
-                        new JdbcTaskStore(pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true));
+        try (JdbcTaskStore store = new JdbcTaskStore(
+                        pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true, Encryption.NONE));
                 JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
                         pool,
                         new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_coordination", PATIENCE, true))) {

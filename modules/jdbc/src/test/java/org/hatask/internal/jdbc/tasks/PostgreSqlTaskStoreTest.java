@@ -92,8 +92,10 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void theTablesCanHaveOtherNamesInASchemaOfTheirOwn() {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
-        JdbcTaskStore store =
-                open(pool, new JdbcStoreSettings("ledger", "ops.job", "shop", 1000, Duration.ofSeconds(30), true));
+        JdbcTaskStore store = open(
+                pool,
+                new JdbcStoreSettings(
+                        "ledger", "ops.job", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
@@ -164,7 +166,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
         JdbcStoreSettings creating =
-                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
@@ -176,7 +178,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
         JdbcStoreSettings creating =
-                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true);
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
         jdbc.execute("DROP INDEX ha_task_held");
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SqlErrorsTest {
 
-    private final SqlErrors errors =
-            new SqlErrors(new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false));
+    private final SqlErrors errors = new SqlErrors(
+            new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE));
 
     @ParameterizedTest
     @CsvSource({

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SqlTest {
 
     private static final JdbcStoreSettings SETTINGS =
-            new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false);
+            new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE);
 
     @ParameterizedTest
     @CsvSource({
