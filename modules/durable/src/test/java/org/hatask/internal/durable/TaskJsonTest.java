@@ -127,6 +127,18 @@ class TaskJsonTest {
                 .isEmpty();
     }
 
+    /** The ZooKeeper store quarantines a record for which the result is empty. */
+    @Test
+    void aRecordWithACorruptRecurrenceIsUnreadable() {
+        Recurrence hourly = Recurrence.create(
+                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", NOW, null);
+        TaskRecord schedule = Transitions.newSchedule("t", "mail", "()void", hourly, NOW, "a", Schedules.KEY, 1);
+        String json = new String(TaskJson.write(schedule), StandardCharsets.UTF_8);
+
+        assertThat(read(json)).contains(schedule);
+        assertThat(read(json.replace("\"SKIP\"", "\"OTHER\""))).isEmpty();
+    }
+
     private static Optional<TaskRecord> read(String json) {
         return TaskJson.read(json.getBytes(StandardCharsets.UTF_8), 0);
     }

@@ -853,6 +853,23 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
+    void aCorruptRecurrenceIsQuarantinedAndFailsNeitherListsNorClaims() {
+        register("w.1");
+        TaskRecord listed = submit(task("mail").build(newest));
+        corrupt("ha_task", "recurrence = '{\"timings\":7}'", listed);
+        assertThat(newest.schedules(10)).isEmpty();
+
+        TaskRecord claimed = submit(task("mail").build(newest));
+        TaskRecord sound = submit(task("mail").build(newest));
+        corrupt("ha_task", "recurrence = '{'", claimed);
+
+        assertThat(newest.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(sound.id());
+        assertThat(newest.counts().unreadable()).isEqualTo(2);
+    }
+
+    @Test
     void corruptRowsDoNotShortenAPage() {
         List<TaskRecord> tasks = newest.submit(IntStream.range(0, 6)
                 .mapToObj(
