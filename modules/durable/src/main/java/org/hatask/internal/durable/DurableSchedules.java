@@ -26,11 +26,10 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments) {
-        DurableTasks.requireArgument(task, "name of the task");
+
         DurableTasks.requireArgument(id, "id of the schedule");
         DurableTasks.requireArgument(timing, "timing of the schedule");
-        DurableTasks.requireArgument(
-                arguments, "array of arguments (to pass a single null argument, write (Object) null)");
+
         if (id.isBlank() || id.length() > MAX_ID_LENGTH) {
             throw new IllegalArgumentException(
                     "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");

@@ -178,9 +178,9 @@ public final class MemoryTaskStore implements TaskStore {
             return List.of();
         }
         Instant now = now();
-        List<TaskRecord> chosen = index.claimable(request, paused, now);
+
         List<TaskRecord> claimed = new ArrayList<>();
-        for (TaskRecord task : chosen) {
+        for (TaskRecord task : index.claimable(request, paused, now)) {
             TaskRecord changed = request.claim(task, now);
             replace(changed);
             claimed.add(changed.withVersion(changed.version() + 1));

@@ -52,7 +52,6 @@ final class TaskPoller {
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
             TaskManager.DurableDependencies dependencies,
-            TaskRegistry registry,
             WorkerSettings settings,
             LongSupplier nanoTime) {
         this.store = store;
@@ -60,7 +59,7 @@ final class TaskPoller {
         this.claimedTasks = claimedTasks;
         this.runner = runner;
         this.dependencies = dependencies;
-        this.registry = registry;
+        this.registry = dependencies.registry().get();
         this.settings = settings;
         this.nanoTime = nanoTime;
     }

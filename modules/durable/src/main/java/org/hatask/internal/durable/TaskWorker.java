@@ -94,7 +94,7 @@ final class TaskWorker {
                 nanoTime,
                 onWritten,
                 this::onCapacityChanged);
-        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, registry, settings, nanoTime);
+        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, settings, nanoTime);
         reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
     }
 
@@ -170,7 +170,7 @@ final class TaskWorker {
     }
 
     /** Stops claiming and releases the tasks that have not started. Running tasks continue. */
-    void drain() {
+    private void drain() {
         claimedTasks.close().forEach(runner::release);
         runner.recordShutdown();
     }

@@ -71,6 +71,13 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {now} AND {now} <= :latest";
     private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
 
+    private static final String PAUSE = """
+            INSERT INTO {paused} (cluster, task) VALUES ({cluster}, :task)
+            {postgresql ON CONFLICT (cluster, task) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE task = task}
+            """;
+
+    private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
+
     private static final String HELD_BY = """
             SELECT {summaryColumns}, worker, node_id FROM {tasks} {index held}
             -- For an equality, PostgreSQL reads the whole table if it estimates that the value is common.
@@ -97,7 +104,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             """.formatted(PAYLOAD_BYTES);
 
     private final PayloadLimit limit;
-    private final Duration statementTimeout;
+
     private final Semaphore keyedInserts = new Semaphore(REQUEST_CONNECTIONS - 1);
     private final TaskStoreConnections leases;
     private final JdbcTaskStore reserved;
@@ -133,7 +140,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
         limit = new PayloadLimit(settings.maxPayload());
         connections = forWorker ? pools.worker() : pools.requests();
-        statementTimeout = settings.statementTimeout();
+
         leases = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
@@ -230,22 +237,20 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
      * same key, so these inserts must leave one connection free.
      */
     private List<TaskRecord> insertWithKeys(List<TaskRecord> tasks) {
+        Duration timeout = connections.settings().statementTimeout();
+        String failure = "Task " + tasks.get(0).task() + " was not submitted: ";
         try {
-            if (!keyedInserts.tryAcquire()
-                    && !keyedInserts.tryAcquire(statementTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (!keyedInserts.tryAcquire() && !keyedInserts.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new StoreUnavailableException(
-                        "Task " + tasks.get(0).task()
-                                + " was not submitted: earlier submissions with idempotency keys did not finish within "
-                                + Durations.format(statementTimeout)
+                        failure + "earlier submissions with idempotency keys did not finish within "
+                                + Durations.format(timeout)
                                 + ". Check for a long transaction that has submitted the same keys.",
                         null);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StoreUnavailableException(
-                    "Task " + tasks.get(0).task()
-                            + " was not submitted: the thread was interrupted while it waited for a connection.",
-                    e);
+                    failure + "the thread was interrupted while it waited for a connection.", e);
         }
         try {
             return insert(tasks);
@@ -410,12 +415,15 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public void pause(String task) {
-        queries.pause(task);
+        connections.runInTransaction(session -> {
+            session.database().insertIfAbsent(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
+            return task;
+        });
     }
 
     @Override
     public void resume(String task) {
-        queries.resume(task);
+        connections.runAutoCommit(session -> session.update(RESUME, Map.of("task", task)));
     }
 
     @Override

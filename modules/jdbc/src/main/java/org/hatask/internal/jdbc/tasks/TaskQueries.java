@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs the queries and commands of operators. A query finds the task names by skipping through an index, and then reads
+ * Runs the queries of operators. A query finds the task names by skipping through an index, and then reads
  * a limited number of index entries for each name. The cost therefore depends on the number of names and not on the
  * number of tasks.
  */
@@ -43,13 +43,6 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .reversed();
 
     static final String PAUSED = "SELECT task FROM {paused} WHERE cluster = {cluster}";
-
-    private static final String PAUSE = """
-            INSERT INTO {paused} (cluster, task) VALUES ({cluster}, :task)
-            {postgresql ON CONFLICT (cluster, task) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE task = task}
-            """;
-
-    private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
 
     /** Expects the parameters from {@link #after}. */
     private static final String NEXT_NAME = """
@@ -136,17 +129,6 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
      */
     private static Map<String, Object> after(String previous) {
         return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
-    }
-
-    void pause(String task) {
-        connections.runInTransaction(session -> {
-            session.database().insertIfAbsent(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
-            return task;
-        });
-    }
-
-    void resume(String task) {
-        connections.runAutoCommit(session -> session.update(RESUME, Map.of("task", task)));
     }
 
     TaskCounts counts(long withoutKey) {
