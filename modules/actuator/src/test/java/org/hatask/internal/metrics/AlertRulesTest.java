@@ -16,7 +16,7 @@ class AlertRulesTest {
 
     @Test
     @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool.isAvailable",
+            value = "org.hatask.internal.metrics.Promtool#isAvailable",
             disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
     void prometheusUnderstandsThem() throws Exception {
         assertThat(Promtool.run("check", "rules", Documented.ALERTS.toString())).contains("SUCCESS");
@@ -24,7 +24,7 @@ class AlertRulesTest {
 
     @Test
     @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool.isAvailable",
+            value = "org.hatask.internal.metrics.Promtool#isAvailable",
             disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
     void theyFireWhenTheyShouldAndNotWhenTheyShouldNot() throws Exception {
         assertThat(Promtool.run("test", "rules", Documented.ALERT_TESTS.toString()))
