@@ -3,8 +3,8 @@ package org.hatask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves as the base class of the exceptions that HA Task throws, as opposed to those that the method of a task throws. The subclass {@link
- * TaskException} reports a failed call and identifies its task, node and outcome.
+ * Serves as the base class of the exceptions that HA Task throws, as opposed to those that the method of a task throws. The subclass
+ * {@link TaskException} reports a failed call and identifies its task, node and outcome.
  */
 public class HaException extends RuntimeException {
 

@@ -26,11 +26,11 @@ import java.lang.annotation.Target;
  * it applies to the methods of the implementations.
  *
  * <p><b>Values.</b> Mutable arguments and results are copied field by field, even if the calling node executes the task. The caller
- * therefore does not see changes that the method makes to an argument. The method may return a value, {@code void}, a {@link
- * java.util.concurrent.CompletableFuture} or Reactor's {@code Mono}.
+ * therefore does not see changes that the method makes to an argument. The method may return a value, {@code void}, a
+ * {@link java.util.concurrent.CompletableFuture} or Reactor's {@code Mono}.
  *
- * <p><b>Threads.</b> A direct call blocks the caller until the task has finished, unless the method returns a future or a {@code
- * Mono}. The method does not share the caller's transaction or security context. Several calls may run at the same time.
+ * <p><b>Threads.</b> A direct call blocks the caller until the task has finished, unless the method returns a future or a
+ * {@code Mono}. The method does not share the caller's transaction or security context. Several calls may run at the same time.
  *
  * <p><b>Errors.</b> An exception of the method reaches the caller with its original type. A {@link TaskException} reports that the
  * call itself failed, and its {@linkplain TaskException#outcome() outcome} states whether the method may have run.
@@ -38,8 +38,8 @@ import java.lang.annotation.Target;
  * <p><b>Schedules.</b> Together with {@code @Scheduled}, the method runs once per planned time in the whole cluster, not once per
  * node.
  *
- * <p><b>Configuration.</b> Properties override every attribute except the name, for example {@code
- * ha.tasks.[pricing.price].timeout=5s}. Attributes of type {@code String} may contain <code>${...}</code> placeholders. Invalid
+ * <p><b>Configuration.</b> Properties override every attribute except the name, for example
+ * {@code ha.tasks.[pricing.price].timeout=5s}. Attributes of type {@code String} may contain <code>${...}</code> placeholders. Invalid
  * attributes make the application fail at startup.
  *
  * @see TaskContext
@@ -126,8 +126,8 @@ public @interface HaTask {
 
     /**
      * Limits the duration of one attempt, for example to {@code 500ms}, {@code 30s} or {@code 2h}. For a direct call, this includes
-     * the wait for a node. At the limit, HA Task interrupts the method. If no retry follows, the caller receives a {@link
-     * TaskTimeoutException}.
+     * the wait for a node. At the limit, HA Task interrupts the method. If no retry follows, the caller receives a
+     * {@link TaskTimeoutException}.
      *
      * <p>The default for a direct call is {@code ha.dispatch.timeout}, which is 10 minutes unless configured. Durable tasks and
      * scheduled runs have no limit by default.

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *         .submit();
  * </pre>
  *
- * <p>All methods are thread-safe. Except for {@link #prepare}, they access the task store, may block, and throw {@link
- * TaskStoreException} if the store does not respond.
+ * <p>All methods are thread-safe. Except for {@link #prepare}, they access the task store, may block, and throw
+ * {@link TaskStoreException} if the store does not respond.
  */
 public interface HaTasks {
 

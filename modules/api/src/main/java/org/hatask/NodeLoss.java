@@ -10,8 +10,8 @@ public enum NodeLoss {
 
     /**
      * A durable task or a scheduled run starts again and can read its {@linkplain TaskContext#checkpoint checkpoint}. This uses up
-     * none of its {@link Retry#maxAttempts()}. The method should be idempotent. A direct call starts again only if the task has {@link
-     * HaTask#retry()}.
+     * none of its {@link Retry#maxAttempts()}. The method should be idempotent. A direct call starts again only if the task has
+     * {@link HaTask#retry()}.
      */
     RERUN,
 

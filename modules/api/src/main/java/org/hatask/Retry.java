@@ -15,8 +15,8 @@ import java.lang.annotation.Target;
  * public void upload(Document document) { ... }
  * </pre>
  *
- * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent. {@link
- * TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
+ * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent.
+ * {@link TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
  *
  * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
  * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.

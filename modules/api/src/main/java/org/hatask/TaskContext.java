@@ -20,8 +20,8 @@ import java.util.concurrent.Callable;
  * }
  * </pre>
  *
- * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on explicitly or use {@link
- * #callWith}.
+ * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on explicitly or use
+ * {@link #callWith}.
  */
 public interface TaskContext {
 
@@ -77,8 +77,8 @@ public interface TaskContext {
     OptionalLong epoch();
 
     /**
-     * Returns the name of this attempt's partition, for example {@code accounts/17}, or an empty string if the task has no {@linkplain
-     * HaTask#group() group}. For a task with a group, {@link #epoch()} is the epoch of this partition.
+     * Returns the name of this attempt's partition, for example {@code accounts/17}, or an empty string if the task has no
+     * {@linkplain HaTask#group() group}. For a task with a group, {@link #epoch()} is the epoch of this partition.
      */
     default String partition() {
         return "";

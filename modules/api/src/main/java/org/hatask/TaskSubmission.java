@@ -30,8 +30,8 @@ public interface TaskSubmission {
     TaskSubmission startAfter(Duration delay);
 
     /**
-     * Sets the time after which no attempt may start. A task that still waits for its first attempt or for a retry then becomes {@link
-     * TaskState#FAILED}. A running attempt is not stopped, and an interrupted or lost attempt is still repeated.
+     * Sets the time after which no attempt may start. A task that still waits for its first attempt or for a retry then becomes
+     * {@link TaskState#FAILED}. A running attempt is not stopped, and an interrupted or lost attempt is still repeated.
      *
      * @param time the time from the submission; positive, at most 36,500 days, and longer than the {@linkplain #startAfter delay}
      * @return this submission
@@ -48,8 +48,8 @@ public interface TaskSubmission {
      * @return the stored task, or the existing task with the same idempotency key
      * @throws IllegalArgumentException if the time to live is not longer than the delay
      * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, or the transaction is routed to a
-     *     database that no node polls. The task is then not stored, except that the outcome of a {@link
-     *     org.hatask.spi.StoreUnavailableException} may be unknown
+     *     database that no node polls. The task is then not stored, except that the outcome of a
+     *     {@link org.hatask.spi.StoreUnavailableException} may be unknown
      */
     DurableTask submit();
 }

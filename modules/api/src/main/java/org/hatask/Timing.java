@@ -28,8 +28,8 @@ public record Timing(
     /**
      * Validates the components.
      *
-     * @throws IllegalArgumentException unless exactly one of cron, rate and delay is set, or if the interval is below {@link
-     *     #SHORTEST}
+     * @throws IllegalArgumentException unless exactly one of cron, rate and delay is set, or if the interval is below
+     *     {@link #SHORTEST}
      */
     public Timing {
         if (Stream.of(cron, rate, delay).filter(given -> given != null).count() != 1) {

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>A test method with a {@link HaTestCluster} parameter gets a new cluster. To share one cluster among all tests of a class, declare
  * the parameter in a {@code @BeforeAll} method, or in the constructor of a class with {@code Lifecycle.PER_CLASS}.
  *
- * <p>Each node's context is created as for {@code @SpringBootTest} with a mock web environment. Annotations such as {@code
- * @ActiveProfiles}, {@code @TestPropertySource}, {@code @Import} and {@code @TestConfiguration} apply to every node.
+ * <p>Each node's context is created as for {@code @SpringBootTest} with a mock web environment. Annotations such as
+ * {@code @ActiveProfiles}, {@code @TestPropertySource}, {@code @Import} and {@code @TestConfiguration} apply to every node.
  *
  * <p>The test instance belongs to no node. Injected fields, {@code @Sql} and similar annotations therefore fail the test, with a
  * message that names the alternative.

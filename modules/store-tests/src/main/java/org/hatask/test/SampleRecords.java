@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class SampleRecords {
 
-    /** A valid rule, because a store of HA Task itself validates the rules that it reads. */
+    /** A valid rule, because the built-in stores validate the rules of schedules. */
     private static final String RULE = "{\"timings\":[{\"cron\":\"0 0 2 1 1 *\"}],\"zone\":\"Z\",\"misfire\":\"SKIP\","
             + "\"next\":\"2100-01-01T02:00:00Z\",\"totals\":{\"runs\":0,\"failed\":0,\"missed\":0},\"paused\":false,"
             + "\"declarations\":{\"all\":[],\"moves\":0}}";

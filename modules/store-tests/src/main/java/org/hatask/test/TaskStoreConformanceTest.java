@@ -822,7 +822,7 @@ public abstract class TaskStoreConformanceTest {
         return store.find(List.of(id)).get(0);
     }
 
-    /** Writes the change, and checks that the store returns it unchanged. */
+    /** Writes the change, and checks that the store returns the same record. */
     TaskRecord change(TaskRecord changed) {
         assertThat(store.replace(List.of(changed))).containsExactly(true);
         TaskRecord kept = find(changed.id());

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. The thread {@code
- * ha-zookeeper-server} owns the state, including that of the subclasses.
+ * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. The thread
+ * {@code ha-zookeeper-server} owns the state, including that of the subclasses.
  */
 public abstract sealed class HostedServer implements AutoCloseable, Supervised permits DevelopmentServer, EnsemblePeer {
 

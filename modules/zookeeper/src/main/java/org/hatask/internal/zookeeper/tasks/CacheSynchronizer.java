@@ -102,13 +102,13 @@ final class CacheSynchronizer implements AutoCloseable {
             ZooKeeperAccess access,
             ZnodeLayout layout,
             SealedRecords records,
-            TaskCache mirror,
+            TaskCache cache,
             ZooKeeperClock clock,
             LongSupplier nanoTime) {
         this.access = access;
         this.layout = layout;
         this.records = records;
-        this.cache = mirror;
+        this.cache = cache;
         this.clock = clock;
         this.nanoTime = nanoTime;
     }
@@ -584,8 +584,8 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     /**
-     * Quarantines a znode whose ACL forbids reading. Some server versions report this for {@code exists}, others only for {@code
-     * getData}.
+     * Quarantines a znode whose ACL forbids reading. Some server versions report this for {@code exists}, others only for
+     * {@code getData}.
      */
     private void quarantineUnreadable(String id, Consumer<Code> then) {
         quarantine(id, UNKNOWN_TRANSACTION, "its ACL does not let this node read it");

@@ -40,15 +40,15 @@ final class ClaimOperation {
             ZnodeLayout layout,
             SealedRecords records,
             ZooKeeperClock clock,
-            CacheSynchronizer keeper,
-            TaskCache mirror,
+            CacheSynchronizer synchronizer,
+            TaskCache cache,
             ZooKeeperTaskStore.OperationDeadline deadline) {
         this.request = request;
         this.layout = layout;
         this.records = records;
         this.clock = clock;
-        this.synchronizer = keeper;
-        this.cache = mirror;
+        this.synchronizer = synchronizer;
+        this.cache = cache;
         this.deadline = deadline;
     }
 

@@ -25,12 +25,12 @@ final class ReplaceOperation {
     private @Nullable Boolean replaced;
 
     ReplaceOperation(
-            TaskRecord changed, byte[] content, ZnodeLayout layout, CacheSynchronizer keeper, TaskCache mirror) {
+            TaskRecord changed, byte[] content, ZnodeLayout layout, CacheSynchronizer synchronizer, TaskCache cache) {
         this.changed = changed;
         this.content = content;
         this.layout = layout;
-        this.synchronizer = keeper;
-        this.cache = mirror;
+        this.synchronizer = synchronizer;
+        this.cache = cache;
     }
 
     /** Returns whether the record was replaced, or null while that is unknown. */

@@ -33,14 +33,14 @@ final class SubmitOperation {
             ZnodeLayout layout,
             SealedRecords records,
             ZooKeeperAccess access,
-            CacheSynchronizer keeper,
-            TaskCache mirror,
+            CacheSynchronizer synchronizer,
+            TaskCache cache,
             ZooKeeperTaskStore.OperationDeadline deadline) {
         this.layout = layout;
         this.records = records;
         this.access = access;
-        this.synchronizer = keeper;
-        this.cache = mirror;
+        this.synchronizer = synchronizer;
+        this.cache = cache;
         this.deadline = deadline;
     }
 

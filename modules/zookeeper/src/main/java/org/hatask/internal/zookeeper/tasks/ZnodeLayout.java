@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code /tasks/workers/<worker>} registers a worker, and holds the length of its lease in milliseconds.
  *   <li>{@code /tasks/paused/<name>} marks a paused task name. Each pause also increments the version of the parent.
  *   <li>{@code /tasks/clock} is written to obtain ZooKeeper's time.
- *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of {@code
- *       /tasks}.
+ *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of
+ *       {@code /tasks}.
  * </ul>
  */
 final class ZnodeLayout {

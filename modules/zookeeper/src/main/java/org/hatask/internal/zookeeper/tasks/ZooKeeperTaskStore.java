@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
  * {@code docs/durable-tasks-zookeeper.md}. Reads use a local {@link TaskCache}, which {@link CacheSynchronizer} keeps up to date.
  * Updates of a record are compare-and-set operations in ZooKeeper. Thread-safe.
  *
- * <p>Workers choose due tasks from the cache. A hash gives each task a preferred worker, which may claim first; see {@link
- * ClaimOperation}.
+ * <p>Workers choose due tasks from the cache. A hash gives each task a preferred worker, which may claim first; see
+ * {@link ClaimOperation}.
  */
 public final class ZooKeeperTaskStore implements TaskStore {
 
