@@ -17,11 +17,14 @@ final class StackTraceCodec {
     private static final String NODE_PREFIX = "node ";
 
     /** The class that invokes task methods. A serialized stack trace ends before this class. */
-    private static final String INVOKER = "org.hatask.internal.execute.TaskInvoker";
+    static final String INVOKER = "org.hatask.internal.execute.TaskInvoker";
 
     /** The packages whose frames are removed from the top of the caller's stack trace. */
-    private static final List<String> ENGINE_PACKAGES =
-            List.of("org.hatask.internal.execute.", "org.hatask.internal.dispatch.", "org.hatask.internal.link.");
+    static final List<String> ENGINE_PACKAGES = List.of(
+            "org.hatask.internal.codec.",
+            "org.hatask.internal.execute.",
+            "org.hatask.internal.dispatch.",
+            "org.hatask.internal.link.");
 
     private static final String NODE_SEPARATOR = "//";
 
