@@ -217,9 +217,7 @@ final class AllowedClasses {
     }
 
     private @Nullable ValueCodecException findProblem(Class<?> type) {
-        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
-        scanner.scan(type.getName(), shapes.position(type));
-        return scanner.problem();
+        return DeclaredTypeScanner.findProblem(shapes, type.getName(), type);
     }
 
     private static boolean covers(Class<?> declared, Class<?> type) {

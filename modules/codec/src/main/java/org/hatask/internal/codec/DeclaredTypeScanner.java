@@ -19,33 +19,29 @@ final class DeclaredTypeScanner {
     private final Set<Class<?>> classes = new HashSet<>();
     private @Nullable ValueCodecException problem;
 
-    DeclaredTypeScanner(Shapes shapes) {
+    private DeclaredTypeScanner(Shapes shapes) {
         this.shapes = shapes;
+    }
+
+    /** Returns the first reason why a value of this type could never be serialized. Its path starts with {@code name}. */
+    static @Nullable ValueCodecException findProblem(Shapes shapes, String name, Type type) {
+        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
+        scanner.scan(shapes.position(type), new MemberPath(null, name));
+        return scanner.problem;
     }
 
     /** Returns the classes outside the JDK that these types declare, including those that occur only as type arguments. */
     static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
         DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
-        types.forEach(type -> scanner.scan("", shapes.position(type)));
+        types.forEach(type -> scanner.scan(shapes.position(type), null));
         int known;
         do {
             known = scanner.seen.size();
             for (ValuePosition position : List.copyOf(scanner.seen)) {
-                position.declared().arguments().forEach(argument -> scanner.scan("", shapes.position(argument)));
+                position.declared().arguments().forEach(argument -> scanner.scan(shapes.position(argument), null));
             }
         } while (known < scanner.seen.size());
         return scanner.classes;
-    }
-
-    /** Returns the first problem that was found, or null. */
-    @Nullable
-    ValueCodecException problem() {
-        return problem;
-    }
-
-    /** Scans the type of a position. Error paths start with the given name. */
-    void scan(String name, ValuePosition position) {
-        scan(position, new MemberPath(null, name));
     }
 
     private void scan(ValuePosition position, @Nullable MemberPath path) {

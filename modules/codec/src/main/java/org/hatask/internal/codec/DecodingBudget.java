@@ -79,7 +79,7 @@ final class DecodingBudget {
      * The non-JDK objects that enclose the current point of the walk. Their code may stop at a cycle, for example by
      * reading only an id.
      */
-    private @Nullable Set<Object> path;
+    private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
     private boolean metCycle;
 
@@ -201,12 +201,7 @@ final class DecodingBudget {
                     "is a library exception with its own hashCode, equals or compareTo, used as a set element"
                             + " or map key; use a List");
         }
-        Set<Object> enclosing = path;
-        if (enclosing == null) {
-            enclosing = Collections.newSetFromMap(new IdentityHashMap<>());
-            path = enclosing;
-        }
-        if (!enclosing.add(value)) {
+        if (!path.add(value)) {
             metCycle = true;
             return 1;
         }
@@ -222,7 +217,7 @@ final class DecodingBudget {
         } catch (IllegalAccessException e) {
             throw AccessFailures.translate(e);
         } finally {
-            enclosing.remove(value);
+            path.remove(value);
         }
     }
 

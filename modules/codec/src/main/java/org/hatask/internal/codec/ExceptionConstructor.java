@@ -1,6 +1,5 @@
 package org.hatask.internal.codec;
 
-import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
 import java.net.URISyntaxException;
@@ -49,113 +48,65 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
 
     /** The constructors of the JDK exceptions that have state in addition to the message and the cause. */
     private static final List<ExceptionConstructor> SPECIAL = List.of(
-            constructor(
-                    BatchUpdateException.class,
-                    e -> new Object[] {
-                        ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode(), e.getUpdateCounts()
-                    },
-                    String.class,
-                    String.class,
-                    int.class,
-                    int[].class),
+            constructor(BatchUpdateException.class, List.of(String.class, String.class, int.class, int[].class), e ->
+                    new Object[] {ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode(), e.getUpdateCounts()}),
             constructor(
                     DataTruncation.class,
+                    List.of(int.class, boolean.class, boolean.class, int.class, int.class),
                     e -> new Object[] {e.getIndex(), e.getParameter(), e.getRead(), e.getDataSize(), e.getTransferSize()
-                    },
-                    int.class,
-                    boolean.class,
-                    boolean.class,
-                    int.class,
-                    int.class),
-            constructor(
-                    SQLException.class,
-                    e -> new Object[] {ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode()},
-                    String.class,
-                    String.class,
-                    int.class),
-            constructor(
-                    FileSystemException.class,
-                    e -> new Object[] {e.getFile(), e.getOtherFile(), e.getReason()},
-                    String.class,
-                    String.class,
-                    String.class),
-            constructor(
-                    DateTimeParseException.class,
-                    e -> new Object[] {ThrowableAccess.message(e), e.getParsedString(), e.getErrorIndex()},
-                    String.class,
-                    CharSequence.class,
-                    int.class),
-            constructor(
-                    ParseException.class,
-                    e -> new Object[] {ThrowableAccess.message(e), e.getErrorOffset()},
-                    String.class,
-                    int.class),
-            constructor(
-                    URISyntaxException.class,
-                    e -> new Object[] {e.getInput(), e.getReason(), e.getIndex()},
-                    String.class,
-                    String.class,
-                    int.class),
-            constructor(
-                    PatternSyntaxException.class,
-                    e -> new Object[] {e.getDescription(), e.getPattern(), e.getIndex()},
-                    String.class,
-                    String.class,
-                    int.class),
-            constructor(
-                    MissingResourceException.class,
-                    e -> new Object[] {ThrowableAccess.message(e), e.getClassName(), e.getKey()},
-                    String.class,
-                    String.class,
-                    String.class),
-            constructor(
-                    InvalidPathException.class,
-                    e -> new Object[] {e.getInput(), e.getReason(), e.getIndex()},
-                    String.class,
-                    String.class,
-                    int.class),
-            constructor(
-                    InvocationTargetException.class,
-                    e -> new Object[] {e.getTargetException(), ThrowableAccess.message(e)},
-                    Throwable.class,
-                    String.class),
+                    }),
+            constructor(SQLException.class, List.of(String.class, String.class, int.class), e ->
+                    new Object[] {ThrowableAccess.message(e), e.getSQLState(), e.getErrorCode()}),
+            constructor(FileSystemException.class, List.of(String.class, String.class, String.class), e ->
+                    new Object[] {e.getFile(), e.getOtherFile(), e.getReason()}),
+            constructor(DateTimeParseException.class, List.of(String.class, CharSequence.class, int.class), e ->
+                    new Object[] {ThrowableAccess.message(e), e.getParsedString(), e.getErrorIndex()}),
+            constructor(ParseException.class, List.of(String.class, int.class), e ->
+                    new Object[] {ThrowableAccess.message(e), e.getErrorOffset()}),
+            constructor(URISyntaxException.class, List.of(String.class, String.class, int.class), e ->
+                    new Object[] {e.getInput(), e.getReason(), e.getIndex()}),
+            constructor(PatternSyntaxException.class, List.of(String.class, String.class, int.class), e ->
+                    new Object[] {e.getDescription(), e.getPattern(), e.getIndex()}),
+            constructor(MissingResourceException.class, List.of(String.class, String.class, String.class), e ->
+                    new Object[] {ThrowableAccess.message(e), e.getClassName(), e.getKey()}),
+            constructor(InvalidPathException.class, List.of(String.class, String.class, int.class), e ->
+                    new Object[] {e.getInput(), e.getReason(), e.getIndex()}),
+            constructor(InvocationTargetException.class, List.of(Throwable.class, String.class), e ->
+                    new Object[] {e.getTargetException(), ThrowableAccess.message(e)}),
             constructor(
                     SAXParseException.class,
+                    List.of(String.class, String.class, String.class, int.class, int.class),
                     e -> new Object[] {
                         ThrowableAccess.message(e),
                         e.getPublicId(),
                         e.getSystemId(),
                         e.getLineNumber(),
                         e.getColumnNumber()
-                    },
-                    String.class,
-                    String.class,
-                    String.class,
-                    int.class,
-                    int.class),
-            constructor(IllegalCharsetNameException.class, e -> new Object[] {e.getCharsetName()}, String.class),
-            constructor(UnsupportedCharsetException.class, e -> new Object[] {e.getCharsetName()}, String.class),
-            constructor(MalformedInputException.class, e -> new Object[] {e.getInputLength()}, int.class),
-            constructor(UnmappableCharacterException.class, e -> new Object[] {e.getInputLength()}, int.class),
-            constructor(DuplicateFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
+                    }),
             constructor(
-                    FormatFlagsConversionMismatchException.class,
-                    e -> new Object[] {e.getFlags(), e.getConversion()},
-                    String.class,
-                    char.class),
-            constructor(IllegalFormatCodePointException.class, e -> new Object[] {e.getCodePoint()}, int.class),
+                    IllegalCharsetNameException.class, List.of(String.class), e -> new Object[] {e.getCharsetName()}),
             constructor(
-                    IllegalFormatConversionException.class,
-                    e -> new Object[] {e.getConversion(), e.getArgumentClass()},
-                    char.class,
-                    Class.class),
-            constructor(IllegalFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class),
-            constructor(IllegalFormatPrecisionException.class, e -> new Object[] {e.getPrecision()}, int.class),
-            constructor(IllegalFormatWidthException.class, e -> new Object[] {e.getWidth()}, int.class),
-            constructor(MissingFormatArgumentException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
-            constructor(MissingFormatWidthException.class, e -> new Object[] {e.getFormatSpecifier()}, String.class),
-            constructor(UnknownFormatConversionException.class, e -> new Object[] {e.getConversion()}, String.class),
-            constructor(UnknownFormatFlagsException.class, e -> new Object[] {e.getFlags()}, String.class));
+                    UnsupportedCharsetException.class, List.of(String.class), e -> new Object[] {e.getCharsetName()}),
+            constructor(MalformedInputException.class, List.of(int.class), e -> new Object[] {e.getInputLength()}),
+            constructor(UnmappableCharacterException.class, List.of(int.class), e -> new Object[] {e.getInputLength()}),
+            constructor(DuplicateFormatFlagsException.class, List.of(String.class), e -> new Object[] {e.getFlags()}),
+            constructor(FormatFlagsConversionMismatchException.class, List.of(String.class, char.class), e ->
+                    new Object[] {e.getFlags(), e.getConversion()}),
+            constructor(
+                    IllegalFormatCodePointException.class, List.of(int.class), e -> new Object[] {e.getCodePoint()}),
+            constructor(IllegalFormatConversionException.class, List.of(char.class, Class.class), e ->
+                    new Object[] {e.getConversion(), e.getArgumentClass()}),
+            constructor(IllegalFormatFlagsException.class, List.of(String.class), e -> new Object[] {e.getFlags()}),
+            constructor(
+                    IllegalFormatPrecisionException.class, List.of(int.class), e -> new Object[] {e.getPrecision()}),
+            constructor(IllegalFormatWidthException.class, List.of(int.class), e -> new Object[] {e.getWidth()}),
+            constructor(MissingFormatArgumentException.class, List.of(String.class), e ->
+                    new Object[] {e.getFormatSpecifier()}),
+            constructor(MissingFormatWidthException.class, List.of(String.class), e ->
+                    new Object[] {e.getFormatSpecifier()}),
+            constructor(UnknownFormatConversionException.class, List.of(String.class), e ->
+                    new Object[] {e.getConversion()}),
+            constructor(UnknownFormatFlagsException.class, List.of(String.class), e -> new Object[] {e.getFlags()}));
 
     /** Extracts the constructor arguments from an exception. */
     interface ArgumentExtractor {
@@ -169,8 +120,8 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
     }
 
     private static <T extends Throwable> ExceptionConstructor constructor(
-            Class<T> type, TypedArgumentExtractor<T> extractor, Class<?>... parameters) {
-        return new ExceptionConstructor(type, List.of(parameters), error -> extractor.extract(type.cast(error)));
+            Class<T> type, List<Class<?>> parameters, TypedArgumentExtractor<T> extractor) {
+        return new ExceptionConstructor(type, parameters, error -> extractor.extract(type.cast(error)));
     }
 
     static ExceptionConstructor of(Class<?> error) {
@@ -194,9 +145,9 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
     static boolean hasInaccessibleState(Class<?> type) {
         return JdkTypes.isJdkClass(type)
                 && Arrays.stream(type.getDeclaredFields())
-                        .mapToInt(Field::getModifiers)
-                        .filter(field -> !Modifier.isStatic(field) && !Modifier.isTransient(field))
-                        .anyMatch(field -> !Modifier.isPublic(field) || ThrowableAccess.declares(type, "getMessage"));
+                        .filter(StateField::isState)
+                        .anyMatch(field -> !Modifier.isPublic(field.getModifiers())
+                                || ThrowableAccess.declares(type, "getMessage"));
     }
 
     /**

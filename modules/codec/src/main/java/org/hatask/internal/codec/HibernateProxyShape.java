@@ -2,6 +2,7 @@ package org.hatask.internal.codec;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import org.springframework.util.ReflectionUtils;
 
 /** Marks a lazy-loading Hibernate proxy. The writer serializes the entity behind the proxy instead of the proxy. */
@@ -9,35 +10,18 @@ final class HibernateProxyShape extends Shape {
 
     private static final String PROXY = "org.hibernate.proxy.HibernateProxy";
 
-    private final Method initializer;
-
-    private HibernateProxyShape(Class<?> type, Method initializer) {
+    HibernateProxyShape(Class<?> type) {
         super(type.getName(), type);
-        this.initializer = initializer;
     }
 
     static boolean isProxy(Class<?> type) {
-        for (Class<?> each : type.getInterfaces()) {
-            if (each.getName().equals(PROXY)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    static HibernateProxyShape of(Class<?> type) throws ValueCodecException {
-        Method initializer = ReflectionUtils.findMethod(type, "getHibernateLazyInitializer");
-        if (initializer == null) {
-            throw new ValueCodecException("is a proxy of an unsupported Hibernate version");
-        }
-        return new HibernateProxyShape(type, initializer);
+        return Arrays.stream(type.getInterfaces()).map(Class::getName).anyMatch(PROXY::equals);
     }
 
     /** Returns the entity behind the proxy. Hibernate loads the entity if the session is still open. */
     Object unwrap(Object proxy) throws ValueCodecException {
         try {
-            Object lazy = call(initializer, proxy);
-            return call(lazy.getClass().getMethod("getImplementation"), lazy);
+            return call(call(proxy, "getHibernateLazyInitializer"), "getImplementation");
         } catch (InvocationTargetException e) {
             throw AccessFailures.translate(e.getTargetException());
         } catch (ReflectiveOperationException e) {
@@ -45,7 +29,8 @@ final class HibernateProxyShape extends Shape {
         }
     }
 
-    private static Object call(Method method, Object target) throws ReflectiveOperationException {
+    private static Object call(Object target, String name) throws ReflectiveOperationException {
+        Method method = target.getClass().getMethod(name);
         ReflectionUtils.makeAccessible(method);
         return method.invoke(target);
     }

@@ -1,9 +1,16 @@
 package org.hatask.internal.codec;
 
+import java.net.InetAddress;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.time.ZoneId;
+import java.util.AbstractMap.SimpleEntry;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /** Looks up the serializable JDK types by class or by name. */
@@ -19,8 +26,11 @@ final class JdkTypes {
         JdkValues.all().forEach(type -> BY_CLASS.put(type.key(), type));
         BY_CLASS.putAll(JdkContainers.all());
         BY_CLASS.values().forEach(type -> BY_NAME.put(type.name(), type));
-        FAMILIES.putAll(JdkValues.families());
-        FAMILIES.put(EnumSet.class, BY_CLASS.get(EnumSet.class));
+        for (Class<?> type :
+                List.of(ZoneId.class, Path.class, Charset.class, TimeZone.class, InetAddress.class, EnumSet.class)) {
+            FAMILIES.put(type, BY_CLASS.get(type));
+        }
+        FAMILIES.put(Map.Entry.class, BY_CLASS.get(SimpleEntry.class));
     }
 
     private JdkTypes() {}

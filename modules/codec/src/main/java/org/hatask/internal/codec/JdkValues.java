@@ -1,5 +1,6 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.File;
@@ -38,7 +39,6 @@ import java.util.Date;
 import java.util.DoubleSummaryStatistics;
 import java.util.GregorianCalendar;
 import java.util.IntSummaryStatistics;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -58,6 +58,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -89,31 +90,17 @@ final class JdkValues {
     private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("u-MM");
 
     private static final List<JdkType> ALL = new ArrayList<>();
-    private static final Map<Class<?>, JdkType> FAMILIES = new LinkedHashMap<>();
-    private static final PartPosition TEXT = fixedType(String.class);
 
     static {
-        scalar(String.class, (json, value) -> json.writeString(value), JdkValues::text);
-        scalar(Boolean.class, (json, value) -> json.writeBoolean(value), (json, token) -> json.getBooleanValue());
-        scalar(Character.class, (json, value) -> json.writeString(value.toString()), JdkValues::character);
-        scalar(Byte.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
-                (byte) readInteger(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
-        scalar(Short.class, (json, value) -> json.writeNumber((short) value), (json, token) ->
-                (short) readInteger(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
-        scalar(Integer.class, (json, value) -> json.writeNumber((int) value), (json, token) ->
-                (int) readInteger(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
-        scalar(
-                Long.class,
-                (json, value) -> json.writeNumber((long) value),
-                (json, token) -> readInteger(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
-        scalar(
-                Float.class,
-                (json, value) -> json.writeNumber((float) value),
-                (json, token) -> Float.valueOf(json.getText()));
-        scalar(
-                Double.class,
-                (json, value) -> json.writeNumber((double) value),
-                (json, token) -> Double.valueOf(json.getText()));
+        scalar(String.class, JsonGenerator::writeString, JdkValues::text);
+        scalar(Boolean.class, JsonGenerator::writeBoolean, JsonParser::getBooleanValue);
+        text(Character.class, JdkValues::character);
+        integer(Byte.class, Byte.MIN_VALUE, Byte.MAX_VALUE, number -> (byte) number);
+        integer(Short.class, Short.MIN_VALUE, Short.MAX_VALUE, number -> (short) number);
+        integer(Integer.class, Integer.MIN_VALUE, Integer.MAX_VALUE, number -> (int) number);
+        integer(Long.class, Long.MIN_VALUE, Long.MAX_VALUE, number -> number);
+        scalar(Float.class, JsonGenerator::writeNumber, json -> Float.valueOf(json.getText()));
+        scalar(Double.class, JsonGenerator::writeNumber, json -> Double.valueOf(json.getText()));
         digits(BigInteger.class, BigInteger::new);
         digits(BigDecimal.class, BigDecimal::new);
 
@@ -130,17 +117,17 @@ final class JdkValues {
         text(MonthDay.class, MonthDay::parse);
         text(Year.class, year -> Year.of(Integer.parseInt(year)));
         text(ZoneOffset.class, ZoneOffset::of);
-        FAMILIES.put(ZoneId.class, text(ZoneId.class, ZoneId::getId, ZoneId::of));
+        text(ZoneId.class, ZoneId::getId, ZoneId::of);
 
         text(UUID.class, UUID::fromString);
         text(URI.class, URI::create);
         text(Locale.class, Locale::toLanguageTag, JdkValues::locale);
         text(Currency.class, Currency::getInstance);
         text(File.class, File::new);
-        FAMILIES.put(Path.class, text(Path.class, Path::toString, Path::of));
-        FAMILIES.put(Charset.class, text(Charset.class, Charset::name, Charset::forName));
+        text(Path.class, Path::toString, Path::of);
+        text(Charset.class, Charset::name, Charset::forName);
 
-        composite(Object.class, value -> new Object[0], parts -> new Object());
+        composite(Object.class, value -> new Object[0], parts -> new Object(), types());
         composite(
                 Optional.class,
                 value -> value.isPresent() ? new Object[] {value.get()} : new Object[0],
@@ -150,29 +137,37 @@ final class JdkValues {
                 OptionalInt.class,
                 value -> value.isPresent() ? new Object[] {value.getAsInt()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalInt.empty() : OptionalInt.of(get(parts, 0)),
-                fixedType(int.class));
+                types(int.class));
         composite(
                 OptionalLong.class,
                 value -> value.isPresent() ? new Object[] {value.getAsLong()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalLong.empty() : OptionalLong.of(get(parts, 0)),
-                fixedType(long.class));
+                types(long.class));
         composite(
                 OptionalDouble.class,
                 value -> value.isPresent() ? new Object[] {value.getAsDouble()} : new Object[0],
                 parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(get(parts, 0)),
-                fixedType(double.class));
+                types(double.class));
         composite(
                 AtomicReference.class,
                 value -> new Object[] {value.get()},
                 parts -> new AtomicReference<>(parts[0]),
                 typeArgumentOf(AtomicReference.class));
-        holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, fixedType(boolean.class));
-        holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, fixedType(int.class));
-        holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, fixedType(long.class));
-        holder(LongAdder.class, LongAdder::sum, JdkValues::adder, fixedType(long.class));
-        holder(StringBuilder.class, StringBuilder::toString, (String text) -> new StringBuilder(text), TEXT);
-        holder(StringBuffer.class, StringBuffer::toString, (String text) -> new StringBuffer(text), TEXT);
-        add(new JdkType(
+        holder(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new, types(boolean.class));
+        holder(AtomicInteger.class, AtomicInteger::get, AtomicInteger::new, types(int.class));
+        holder(AtomicLong.class, AtomicLong::get, AtomicLong::new, types(long.class));
+        holder(LongAdder.class, LongAdder::sum, JdkValues::adder, types(long.class));
+        holder(
+                StringBuilder.class,
+                StringBuilder::toString,
+                (String text) -> new StringBuilder(text),
+                types(String.class));
+        holder(
+                StringBuffer.class,
+                StringBuffer::toString,
+                (String text) -> new StringBuffer(text),
+                types(String.class));
+        ALL.add(new JdkType(
                 BitSet.class.getName(),
                 BitSet.class,
                 false,
@@ -187,40 +182,32 @@ final class JdkValues {
                 Pattern.class,
                 value -> new Object[] {requireCheapPattern(value.pattern(), value.flags()), value.flags()},
                 parts -> Pattern.compile(requireCheapPattern(get(parts, 0), get(parts, 1)), get(parts, 1)),
-                TEXT,
-                fixedType(int.class));
+                types(String.class, int.class));
 
         composite(
                 IntSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new IntSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                fixedType(long.class),
-                fixedType(int.class),
-                fixedType(int.class),
-                fixedType(long.class));
+                types(long.class, int.class, int.class, long.class));
         composite(
                 LongSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new LongSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                fixedType(long.class));
+                types(long.class));
         composite(
                 DoubleSummaryStatistics.class,
                 value -> new Object[] {value.getCount(), value.getMin(), value.getMax(), value.getSum()},
                 parts -> new DoubleSummaryStatistics(get(parts, 0), get(parts, 1), get(parts, 2), get(parts, 3)),
-                fixedType(long.class),
-                fixedType(double.class),
-                fixedType(double.class),
-                fixedType(double.class));
+                types(long.class, double.class, double.class, double.class));
 
-        holder(Date.class, Date::getTime, Date::new, fixedType(long.class));
-        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, fixedType(long.class));
-        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, fixedType(long.class));
+        holder(Date.class, Date::getTime, Date::new, types(long.class));
+        holder(java.sql.Date.class, Date::getTime, java.sql.Date::new, types(long.class));
+        holder(java.sql.Time.class, Date::getTime, java.sql.Time::new, types(long.class));
         composite(
                 Timestamp.class,
                 value -> new Object[] {value.getTime(), value.getNanos()},
                 parts -> timestamp(get(parts, 0), get(parts, 1)),
-                fixedType(long.class),
-                fixedType(int.class));
+                types(long.class, int.class));
         composite(
                 GregorianCalendar.class,
                 value -> new Object[] {
@@ -232,42 +219,30 @@ final class JdkValues {
                     value.isLenient()
                 },
                 JdkValues::calendar,
-                fixedType(long.class),
-                fixedType(TimeZone.class),
-                fixedType(Date.class),
-                fixedType(int.class),
-                fixedType(int.class),
-                fixedType(boolean.class));
-        FAMILIES.put(
+                types(long.class, TimeZone.class, Date.class, int.class, int.class, boolean.class));
+        composite(
                 TimeZone.class,
-                composite(
-                        TimeZone.class,
-                        JdkValues::idOf,
-                        parts -> TimeZone.getTimeZone(JdkValues.<String>get(parts, 0)),
-                        TEXT));
-        FAMILIES.put(
+                JdkValues::idOf,
+                parts -> TimeZone.getTimeZone(JdkValues.<String>get(parts, 0)),
+                types(String.class));
+        composite(
                 InetAddress.class,
-                composite(
-                        InetAddress.class,
-                        value -> new Object[] {hostOf(value), value.getAddress()},
-                        parts -> InetAddress.getByAddress((String) parts[0], get(parts, 1)),
-                        TEXT,
-                        fixedType(byte[].class)));
+                value -> new Object[] {hostOf(value), value.getAddress()},
+                parts -> InetAddress.getByAddress((String) parts[0], get(parts, 1)),
+                types(String.class, byte[].class));
         composite(
                 InetSocketAddress.class,
                 value -> new Object[] {value.getAddress(), value.getHostString(), value.getPort()},
                 parts -> parts[0] == null
                         ? InetSocketAddress.createUnresolved(get(parts, 1), get(parts, 2))
                         : new InetSocketAddress((InetAddress) parts[0], get(parts, 2)),
-                fixedType(InetAddress.class),
-                TEXT,
-                fixedType(int.class));
+                types(InetAddress.class, String.class, int.class));
 
-        FAMILIES.put(Map.Entry.class, entry(SimpleEntry.class.getName(), SimpleEntry.class, SimpleEntry::new));
+        entry(SimpleEntry.class.getName(), SimpleEntry.class, SimpleEntry::new);
         entry(SimpleImmutableEntry.class.getName(), SimpleImmutableEntry.class, SimpleImmutableEntry::new);
         entry("java.util.Map.entry", Map.entry(0, 0).getClass(), Map::entry);
 
-        add(new JdkType(Class.class.getName(), Class.class, false, (shapes, declared) -> new ClassShape(shapes)));
+        ALL.add(new JdkType(Class.class.getName(), Class.class, false, (shapes, declared) -> new ClassShape(shapes)));
 
         singleton("java.util.Comparator.naturalOrder", Comparator.naturalOrder());
         singleton("java.util.Comparator.reverseOrder", Comparator.reverseOrder());
@@ -280,43 +255,30 @@ final class JdkValues {
         return ALL;
     }
 
-    /** Returns the types whose values have JDK-internal implementation classes, by their public supertype. */
-    static Map<Class<?>, JdkType> families() {
-        return FAMILIES;
-    }
-
     // Scalars
 
-    private static <T> JdkType scalar(
+    private static <T> void scalar(
             Class<T> type, ScalarShape.ScalarWriter<T> writer, ScalarShape.ScalarReader<T> reader) {
         ScalarShape<T> shape = new ScalarShape<>(type.getName(), type, writer, reader);
-        return add(new JdkType(type.getName(), type, true, (shapes, declared) -> shape));
+        ALL.add(new JdkType(type.getName(), type, true, (shapes, declared) -> shape));
     }
 
-    private static <T> JdkType text(Class<T> type, Function<T, String> writer, Function<String, T> reader) {
-        return scalar(
-                type,
-                (json, value) -> json.writeString(writer.apply(value)),
-                (json, token) -> reader.apply(text(json, token)));
+    private static <T> void text(Class<T> type, Function<T, String> writer, Function<String, T> reader) {
+        scalar(type, (json, value) -> json.writeString(writer.apply(value)), json -> reader.apply(text(json)));
     }
 
-    private static <T> JdkType text(Class<T> type, Function<String, T> reader) {
-        return text(type, T::toString, reader);
+    private static <T> void text(Class<T> type, Function<String, T> reader) {
+        text(type, T::toString, reader);
     }
 
     private static <T> void singleton(String name, T instance) {
         ScalarShape<T> shape = new ScalarShape<>(
-                name, instance.getClass(), (json, value) -> json.writeBoolean(true), (json, token) -> instance);
-        add(new JdkType(name, instance.getClass(), true, (shapes, declared) -> shape));
+                name, instance.getClass(), (json, value) -> json.writeBoolean(true), json -> instance);
+        ALL.add(new JdkType(name, instance.getClass(), true, (shapes, declared) -> shape));
     }
 
-    private static JdkType add(JdkType type) {
-        ALL.add(type);
-        return type;
-    }
-
-    private static String text(JsonParser json, JsonToken token) throws IOException {
-        if (token != JsonToken.VALUE_STRING) {
+    private static String text(JsonParser json) throws IOException {
+        if (!json.hasToken(JsonToken.VALUE_STRING)) {
             throw new IllegalArgumentException("not a string");
         }
         return json.getText();
@@ -329,20 +291,20 @@ final class JdkValues {
         return Locale.forLanguageTag(tag);
     }
 
-    private static char character(JsonParser json, JsonToken token) throws IOException {
-        String text = text(json, token);
+    private static char character(String text) {
         if (text.length() != 1) {
             throw new IllegalArgumentException("not a single character");
         }
         return text.charAt(0);
     }
 
-    private static long readInteger(JsonParser json, JsonToken token, long min, long max) throws IOException {
-        long number = token == JsonToken.VALUE_NUMBER_INT ? json.getLongValue() : min - 1;
-        if (token != JsonToken.VALUE_NUMBER_INT || number < min || number > max) {
-            throw new IllegalArgumentException("not an integer in the allowed range");
-        }
-        return number;
+    private static <T extends Number> void integer(Class<T> type, long min, long max, LongFunction<T> narrow) {
+        scalar(type, (json, value) -> json.writeNumber(value.longValue()), json -> {
+            if (!json.hasToken(JsonToken.VALUE_NUMBER_INT) || json.getLongValue() < min || json.getLongValue() > max) {
+                throw new IllegalArgumentException("not an integer in the allowed range");
+            }
+            return narrow.apply(json.getLongValue());
+        });
     }
 
     private static <T extends Number> void digits(Class<T> type, Function<String, T> reader) {
@@ -359,8 +321,8 @@ final class JdkValues {
                     }
                     json.writeString(digits);
                 },
-                (json, token) -> {
-                    String digits = text(json, token);
+                json -> {
+                    String digits = text(json);
                     if (digits.length() > MAX_DIGITS) {
                         throw new IllegalArgumentException("too many digits");
                     }
@@ -387,48 +349,42 @@ final class JdkValues {
 
     // Composite values
 
-    /** Returns the position of one part, given the declared type of the composite value. */
-    private interface PartPosition extends BiFunction<Shapes, DeclaredType, ValuePosition> {}
+    /** Returns the positions of the parts, given the declared type of the composite value. */
+    private interface PartPositions extends BiFunction<Shapes, DeclaredType, ValuePosition[]> {}
 
-    private static PartPosition fixedType(Class<?> type) {
-        return (shapes, declared) -> shapes.position(type);
+    private static PartPositions types(Class<?>... types) {
+        return (shapes, declared) -> Arrays.stream(types).map(shapes::position).toArray(ValuePosition[]::new);
     }
 
-    private static PartPosition typeArgumentOf(Class<?> generic) {
-        return (shapes, declared) -> shapes.position(declared.argumentOf(generic, 0));
+    private static PartPositions typeArgumentOf(Class<?> generic) {
+        return (shapes, declared) -> new ValuePosition[] {shapes.position(declared.argumentOf(generic, 0))};
     }
 
-    private static <T> JdkType composite(
+    private static <T> void composite(
             Class<T> type,
             CompositeShape.PartExtractor<T> extractor,
             StateReader.Assembler factory,
-            PartPosition... positions) {
-        return add(new JdkType(
+            PartPositions positions) {
+        ALL.add(new JdkType(
                 type.getName(),
                 type,
                 IMMUTABLE.contains(type),
                 (shapes, declared) -> new CompositeShape<>(
-                        type.getName(),
-                        type,
-                        extractor,
-                        factory,
-                        Arrays.stream(positions)
-                                .map(position -> position.apply(shapes, declared))
-                                .toArray(ValuePosition[]::new))));
+                        type.getName(), type, extractor, factory, positions.apply(shapes, declared))));
     }
 
-    private static <T, P> JdkType holder(
-            Class<T> type, Function<T, P> getter, Function<P, T> factory, PartPosition position) {
-        return composite(
+    private static <T, P> void holder(
+            Class<T> type, Function<T, P> getter, Function<P, T> factory, PartPositions position) {
+        composite(
                 type,
                 value -> new @Nullable Object[] {getter.apply(value)},
                 parts -> factory.apply(part(parts, 0)),
                 position);
     }
 
-    private static JdkType entry(
+    private static void entry(
             String name, Class<?> key, BiFunction<@Nullable Object, @Nullable Object, Object> factory) {
-        return add(new JdkType(
+        ALL.add(new JdkType(
                 name,
                 key,
                 false,

@@ -24,12 +24,16 @@ final class JsonNodeShape extends Shape {
     private final Method toTree;
     private final ValuePosition any;
 
-    private JsonNodeShape(Class<?> node, Shapes shapes) throws ReflectiveOperationException {
+    JsonNodeShape(Class<?> node, Shapes shapes) throws ValueCodecException {
         super(node.getName(), node);
-        Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
-        this.mapper = type.getConstructor().newInstance();
-        this.toValue = method(type, "treeToValue", Class.class);
-        this.toTree = method(type, "valueToTree", Object.class);
+        try {
+            Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
+            this.mapper = type.getConstructor().newInstance();
+            this.toValue = method(type, "treeToValue", Class.class);
+            this.toTree = method(type, "valueToTree", Object.class);
+        } catch (ReflectiveOperationException e) {
+            throw new ValueCodecException("is a JsonNode of an unsupported Jackson version", e);
+        }
         this.any = shapes.position(Object.class);
     }
 
@@ -45,14 +49,6 @@ final class JsonNodeShape extends Shape {
             }
         }
         return null;
-    }
-
-    static Shape shape(Class<?> node, Shapes shapes) throws ValueCodecException {
-        try {
-            return new JsonNodeShape(node, shapes);
-        } catch (ReflectiveOperationException e) {
-            throw new ValueCodecException("is a JsonNode of an unsupported Jackson version", e);
-        }
     }
 
     private static Method method(Class<?> mapper, String name, Class<?> lastParameter) throws NoSuchMethodException {

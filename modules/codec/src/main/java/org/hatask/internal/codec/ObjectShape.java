@@ -10,6 +10,7 @@ import java.util.AbstractSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -39,18 +40,11 @@ final class ObjectShape extends Shape {
         this.fields = StateField.of(type, shapes);
         DeclaredType ancestor = ancestor(type);
         this.items = STATELESS.contains(ancestor.raw()) ? null : items(ancestor, shapes);
-        try {
-            this.constructor = SerializationConstructor.of(type.raw(), ancestor.raw());
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("A supported JDK superclass has no constructor without parameters", e);
-        }
+        this.constructor = new SerializationConstructor(type.raw(), ancestor.raw(), List.of());
     }
 
     private static DeclaredType ancestor(DeclaredType type) {
-        DeclaredType parent = type.parent();
-        if (parent == null) {
-            throw new IllegalArgumentException(type + " has no superclass");
-        }
+        DeclaredType parent = Objects.requireNonNull(type.parent());
         return JdkTypes.isJdkClass(parent.raw()) ? parent : ancestor(parent);
     }
 

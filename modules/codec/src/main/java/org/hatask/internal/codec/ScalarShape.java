@@ -2,7 +2,6 @@ package org.hatask.internal.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -22,7 +21,7 @@ final class ScalarShape<T> extends Shape {
 
     /** Reads the value from the parser's current token. Any runtime exception is treated as invalid input. */
     interface ScalarReader<T> {
-        T read(JsonParser json, JsonToken token) throws IOException;
+        T read(JsonParser json) throws IOException;
     }
 
     ScalarShape(String name, Class<?> type, ScalarWriter<T> writer, ScalarReader<T> reader) {
@@ -59,12 +58,11 @@ final class ScalarShape<T> extends Shape {
 
     @Override
     Object read(StateReader in, int number) throws IOException {
-        JsonToken token = in.json().currentToken();
-        if (!token.isScalarValue()) {
+        if (!in.json().currentToken().isScalarValue()) {
             throw in.typeMismatch(type().getName());
         }
         try {
-            return reader.read(in.json(), token);
+            return reader.read(in.json());
         } catch (RuntimeException e) {
             throw in.typeMismatch(type().getName());
         }

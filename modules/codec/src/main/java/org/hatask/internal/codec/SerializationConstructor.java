@@ -2,6 +2,7 @@ package org.hatask.internal.codec;
 
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,21 +35,19 @@ final class SerializationConstructor {
     /** Created on first use, because newer JDKs then initialize the class, and the class may not be allowed. */
     private volatile @Nullable Constructor<?> constructor;
 
-    private SerializationConstructor(Class<?> type, Constructor<?> inherited) {
-        this.type = type;
-        this.inherited = inherited;
-    }
-
     /**
-     * Returns a constructor that creates a {@code type} but runs only a constructor of {@code ancestor}.
+     * Prepares a constructor that creates a {@code type} but runs only a constructor of {@code ancestor}.
      *
      * @param ancestor {@code type} or one of its superclasses
      * @param parameters the parameter types of the ancestor's constructor
-     * @throws NoSuchMethodException if the ancestor has no such constructor
      */
-    static SerializationConstructor of(Class<?> type, Class<?> ancestor, Class<?>... parameters)
-            throws NoSuchMethodException {
-        return new SerializationConstructor(type, ancestor.getDeclaredConstructor(parameters));
+    SerializationConstructor(Class<?> type, Class<?> ancestor, List<Class<?>> parameters) {
+        this.type = type;
+        try {
+            this.inherited = ancestor.getDeclaredConstructor(parameters.toArray(Class<?>[]::new));
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException("This JDK lacks a constructor that HA Task requires", e);
+        }
     }
 
     Object newInstance(@Nullable Object... arguments) throws ValueCodecException {

@@ -27,14 +27,11 @@ final class Shapes {
         return known != null ? known : positions.computeIfAbsent(type, declared -> new ValuePosition(declared, this));
     }
 
-    static Class<?> boxed(Class<?> type) {
-        return ClassUtils.resolvePrimitiveIfNecessary(type);
-    }
-
     /** Returns the shape that the position's declared type implies, or null if the type is too general. */
     @Nullable
     Shape expectedShape(ValuePosition position) throws ValueCodecException {
-        Class<?> declared = boxed(position.declared().raw());
+        Class<?> declared =
+                ClassUtils.resolvePrimitiveIfNecessary(position.declared().raw());
         Class<?> implementation =
                 JdkTypes.isJdkClass(declared) ? JdkContainers.defaultImplementation(declared) : declared;
         boolean needsTypeName = implementation == Object.class
@@ -53,7 +50,7 @@ final class Shapes {
     /** Selects the shape for instances of this class at this position. */
     Shape selectShape(ValuePosition position, Class<?> type) throws ValueCodecException {
         if (HibernateProxyShape.isProxy(type)) {
-            return HibernateProxyShape.of(type);
+            return new HibernateProxyShape(type);
         }
         if (type.isArray()) {
             return new ArrayShape(type, position(component(position.declared(), type)));
@@ -70,7 +67,7 @@ final class Shapes {
         }
         Class<?> node = JsonNodeShape.findNodeClass(type);
         if (node != null) {
-            return node == type ? JsonNodeShape.shape(node, this) : position.shape(node);
+            return node == type ? new JsonNodeShape(node, this) : position.shape(node);
         }
         String reason = NonSerializableTypes.findProblem(type);
         if (reason != null) {
@@ -84,10 +81,9 @@ final class Shapes {
             throw new ValueCodecException("is a " + type.getName()
                     + ", which stores its state in transient fields and relies on custom Java serialization");
         }
-        DeclaredType declared =
-                type == position.declared().raw() ? position.declared() : new DeclaredType(type, List.of());
-        if (declared != position.declared()) {
-            return position(declared).shape(type);
+        DeclaredType declared = position.declared();
+        if (type != declared.raw()) {
+            return position(new DeclaredType(type, List.of())).shape(type);
         }
         if (type.isRecord()) {
             return new RecordShape(declared, this);
@@ -110,16 +106,12 @@ final class Shapes {
         boolean replaces = false;
         boolean hides = false;
         for (Class<?> each = type; each != null && !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
-            replaces |= declares(each, "writeReplace") || isContainer && declares(each, "writeObject");
+            replaces |= ThrowableAccess.declares(each, "writeReplace")
+                    || isContainer && ThrowableAccess.declares(each, "writeObject");
             hides |= Arrays.stream(each.getDeclaredFields())
                     .map(Field::getModifiers)
                     .anyMatch(modifiers -> Modifier.isTransient(modifiers) && !Modifier.isStatic(modifiers));
         }
         return replaces && hides;
-    }
-
-    private static boolean declares(Class<?> type, String method) {
-        return Arrays.stream(type.getDeclaredMethods())
-                .anyMatch(declared -> declared.getName().equals(method));
     }
 }

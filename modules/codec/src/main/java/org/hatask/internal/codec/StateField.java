@@ -52,9 +52,7 @@ final class StateField {
         for (DeclaredType each : hierarchy) {
             List<StateField> own = new ArrayList<>();
             for (Field field : each.raw().getDeclaredFields()) {
-                if (!Modifier.isStatic(field.getModifiers())
-                        && !Modifier.isTransient(field.getModifiers())
-                        && !NEVER_COPIED.contains(each.raw().getName() + "." + field.getName())) {
+                if (isState(field) && !NEVER_COPIED.contains(each.raw().getName() + "." + field.getName())) {
                     String name = names.add(field.getName())
                             ? field.getName()
                             : each.raw().getSimpleName() + "." + field.getName();
@@ -68,6 +66,10 @@ final class StateField {
 
     static StateField of(Field field, Shapes shapes) throws ValueCodecException {
         return new StateField(field.getName(), field, shapes.position(field.getGenericType()));
+    }
+
+    static boolean isState(Field field) {
+        return !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers());
     }
 
     String name() {

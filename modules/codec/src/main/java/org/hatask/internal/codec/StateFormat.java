@@ -82,9 +82,7 @@ public final class StateFormat {
      *     null if no problem was found
      */
     public @Nullable String findProblem(String name, Type type) {
-        DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
-        scanner.scan(name, shapes.position(type));
-        ValueCodecException problem = scanner.problem();
+        ValueCodecException problem = DeclaredTypeScanner.findProblem(shapes, name, type);
         return problem == null ? null : problem.getMessage();
     }
 

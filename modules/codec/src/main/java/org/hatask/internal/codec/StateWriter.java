@@ -39,10 +39,10 @@ final class StateWriter {
     private final Predicate<Object> isBean;
     private final ExceptionWritePlan plan;
     private final List<Throwable> errors = new ArrayList<>();
-    private final List<ReadCost> addReadCost = new ArrayList<>();
+    private final List<ReadCost> readCosts = new ArrayList<>();
     private int structures;
-    private @Nullable Map<Object, Integer> written;
-    private @Nullable Map<String, Integer> names;
+    private final Map<Object, Integer> written = new IdentityHashMap<>(4);
+    private final Map<String, Integer> names = new HashMap<>();
 
     /** Whether the current field is restricted, see {@link AllowedClasses}. */
     private boolean restricted;
@@ -95,7 +95,7 @@ final class StateWriter {
     }
 
     void addReadCost(ReadCost cost) {
-        addReadCost.add(cost);
+        readCosts.add(cost);
     }
 
     /**
@@ -105,7 +105,7 @@ final class StateWriter {
     boolean mayBeTooExpensive(int length) {
         DecodingBudget half = new DecodingBudget(allowed, length, 2);
         try {
-            for (ReadCost cost : addReadCost) {
+            for (ReadCost cost : readCosts) {
                 cost.charge(half);
             }
             return false;
@@ -173,8 +173,10 @@ final class StateWriter {
         if (!isTypeImplied || !shape.isAlwaysAllowed()) {
             require(position, shape.type());
         }
-        if (shape.hasIdentity() && isWritten(value)) {
-            writeReference(value, shape, isTypeImplied);
+        // A new object is registered under the number of the structure that starts next.
+        Integer earlier = shape.hasIdentity() ? written.putIfAbsent(value, structures) : null;
+        if (earlier != null) {
+            writeReference(earlier, shape, isTypeImplied);
         } else if (shape.hasMembers()) {
             startObject();
             if (!isTypeImplied) {
@@ -195,22 +197,7 @@ final class StateWriter {
         }
     }
 
-    /**
-     * Returns whether the object was already written. If not, registers the object under the number of the next
-     * structure.
-     */
-    private boolean isWritten(Object value) {
-        Map<Object, Integer> known = written;
-        if (known == null) {
-            known = new IdentityHashMap<>();
-            written = known;
-        }
-        return known.putIfAbsent(value, structures) != null;
-    }
-
-    @SuppressWarnings("NullAway") // Called only for an object that was already written.
-    private void writeReference(Object value, Shape shape, boolean isTypeImplied) throws IOException {
-        int number = written.get(value);
+    private void writeReference(int number, Shape shape, boolean isTypeImplied) throws IOException {
         startObject();
         json.writeNumberField(REFERENCE, number);
         if (!isTypeImplied) {
@@ -221,12 +208,7 @@ final class StateWriter {
 
     /** Writes the type name in full the first time, and as an index afterwards. */
     private void writeType(Shape shape) throws IOException {
-        Map<String, Integer> known = names;
-        if (known == null) {
-            known = new HashMap<>();
-            names = known;
-        }
-        Integer number = known.putIfAbsent(shape.name(), known.size());
+        Integer number = names.putIfAbsent(shape.name(), names.size());
         if (number == null) {
             json.writeStringField(TYPE, shape.name());
         } else {

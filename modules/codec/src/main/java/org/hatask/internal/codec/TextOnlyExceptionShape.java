@@ -13,17 +13,13 @@ import org.jspecify.annotations.Nullable;
 final class TextOnlyExceptionShape extends Shape {
 
     /** Appended to the name of a class that must not be instantiated. No real class has such a name. */
-    private static final String TEXT_ONLY = "-text";
+    static final String TEXT_ONLY = "-text";
 
     private final ValuePosition errors;
 
     TextOnlyExceptionShape(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
         this.errors = shapes.position(Throwable.class);
-    }
-
-    static TextOnlyExceptionShape insteadOf(Class<?> type, Shapes shapes) {
-        return new TextOnlyExceptionShape(type.getName() + TEXT_ONLY, shapes);
     }
 
     @Override

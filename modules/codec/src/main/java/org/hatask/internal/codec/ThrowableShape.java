@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,14 +40,7 @@ final class ThrowableShape extends Shape {
         this.frames = shapes.position(Object.class);
         this.fields = new ArrayList<>(publicJdkFields(type.raw(), shapes));
         fields.addAll(StateField.of(type, shapes));
-        try {
-            this.constructor = SerializationConstructor.of(
-                    type.raw(),
-                    jdkConstructor.type(),
-                    jdkConstructor.parameters().toArray(Class<?>[]::new));
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("This JDK lacks an exception constructor that HA Task requires", e);
-        }
+        this.constructor = new SerializationConstructor(type.raw(), jdkConstructor.type(), jdkConstructor.parameters());
     }
 
     /**
@@ -63,7 +55,7 @@ final class ThrowableShape extends Shape {
                         "is a " + each.getName() + ", which is an unsupported JDK class with inaccessible fields");
             }
             for (Field field : JdkTypes.isJdkClass(each) ? each.getDeclaredFields() : new Field[0]) {
-                if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
+                if (StateField.isState(field)) {
                     open.add(StateField.of(field, shapes));
                 }
             }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 
 /**
  * A position that holds a value of a declared type: a parameter, a result, a field or an element of a container. Caches
@@ -70,7 +71,7 @@ final class ValuePosition {
 
     /** Returns the shape that writes only the class name, message and cause of an exception. */
     Shape textOnlyShape(Class<?> error) {
-        return TextOnlyExceptionShape.insteadOf(error, shapes);
+        return new TextOnlyExceptionShape(error.getName() + TextOnlyExceptionShape.TEXT_ONLY, shapes);
     }
 
     /** Returns the position whose declared type is this class. */
@@ -88,7 +89,7 @@ final class ValuePosition {
     }
 
     boolean accepts(Class<?> type) {
-        return Shapes.boxed(declared.raw()).isAssignableFrom(type);
+        return ClassUtils.resolvePrimitiveIfNecessary(declared.raw()).isAssignableFrom(type);
     }
 
     @Override
