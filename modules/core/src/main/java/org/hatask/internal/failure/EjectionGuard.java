@@ -1,10 +1,9 @@
 package org.hatask.internal.failure;
 
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Decides which sick nodes are ejected, which means that they get no calls.
@@ -33,23 +32,20 @@ final class EjectionGuard {
      */
     record EjectionDecision(Set<String> ejected, boolean panic) {}
 
-    /** Selects the nodes to eject: at most {@code maxEjected} percent of the living nodes, and never all of them. */
+    /** Selects the nodes to eject: at most {@code maxEjected} percent of the living nodes, and never more than half. */
     static EjectionDecision decide(List<EjectionCandidate> living, int maxEjected) {
-        List<EjectionCandidate> sick = new ArrayList<>(living);
-        sick.removeIf(node -> !node.sick());
+        List<EjectionCandidate> sick =
+                living.stream().filter(EjectionCandidate::sick).toList();
         if (sick.size() * 2 > living.size()) {
             return new EjectionDecision(Set.of(), true);
         }
         // Eject the longest-sick nodes first. Otherwise a second sick node could bring the first one back into use.
-        sick.sort(Comparator.comparingLong(EjectionCandidate::since).thenComparing(EjectionCandidate::incarnation));
-        Set<String> ejected = new HashSet<>();
-        for (EjectionCandidate node : sick) {
-            int after = ejected.size() + 1;
-            if (after * 100 > maxEjected * living.size() || after == living.size()) {
-                break;
-            }
-            ejected.add(node.incarnation());
-        }
-        return new EjectionDecision(Set.copyOf(ejected), false);
+        Set<String> ejected = sick.stream()
+                .sorted(Comparator.comparingLong(EjectionCandidate::since)
+                        .thenComparing(EjectionCandidate::incarnation))
+                .limit((long) maxEjected * living.size() / 100)
+                .map(EjectionCandidate::incarnation)
+                .collect(Collectors.toUnmodifiableSet());
+        return new EjectionDecision(ejected, false);
     }
 }

@@ -34,6 +34,18 @@ final class OverdueTaskAttribution {
         OverdueHistory(String responsibleNode) {
             this.responsibleNode = responsibleNode;
         }
+
+        /**
+         * Selects the node on which the task has run longest. Two nodes may each have selected themselves before exchanging
+         * reports, and this rule makes them agree. A responsible node on which the task has finished stays responsible.
+         */
+        void selectResponsibleNode() {
+            runningMillis.forEach((node, millis) -> {
+                if (millis > runningMillis.getOrDefault(responsibleNode, Long.MAX_VALUE)) {
+                    responsibleNode = node;
+                }
+            });
+        }
     }
 
     /** Creates an attribution that keeps the history of a task for {@code retention} after the task was last overdue. */
@@ -56,7 +68,7 @@ final class OverdueTaskAttribution {
             }
         }
         histories.forEach((task, history) -> {
-            history.responsibleNode = selectResponsibleNode(history);
+            history.selectResponsibleNode();
             SickTask before = history.sick;
             if (history.nodes.size() > 1 && (before == null || before.nodes().size() < history.nodes.size())) {
                 history.sick = new SickTask(task, history.nodes, before == null ? clock.instant() : before.since());
@@ -65,25 +77,6 @@ final class OverdueTaskAttribution {
         });
         histories.values().removeIf(history -> now - history.lastSeen > retention.toNanos());
         return found;
-    }
-
-    /**
-     * Selects the node on which the task has run longest. Two nodes may each have selected themselves before exchanging reports, and
-     * this rule makes them agree.
-     */
-    private static String selectResponsibleNode(OverdueHistory history) {
-        Long longest = history.runningMillis.get(history.responsibleNode);
-        String responsibleNode = history.responsibleNode;
-        if (longest == null) {
-            return responsibleNode;
-        }
-        for (Map.Entry<String, Long> entry : history.runningMillis.entrySet()) {
-            if (entry.getValue() > longest) {
-                longest = entry.getValue();
-                responsibleNode = entry.getKey();
-            }
-        }
-        return responsibleNode;
     }
 
     /** Returns whether the given node is responsible for the task being overdue there. */

@@ -40,10 +40,6 @@ final class ApplicationEvents implements AutoCloseable {
                 (task, closed) -> log.trace("Dropped an application event, because the publisher is closed"));
     }
 
-    void publish(Object event) {
-        publish(event, () -> true);
-    }
-
     /** Queues an event. {@code stillTrue} is evaluated just before delivery, and the event is dropped if the result is false. */
     void publish(Object event, BooleanSupplier stillTrue) {
         thread.execute(() -> {

@@ -34,8 +34,7 @@ import org.springframework.context.ApplicationEventPublisher;
  * Logs changes in the cluster and publishes them as application events. Events are delivered in order on a separate thread, so an
  * application listener that hangs or fails cannot block the engine.
  */
-public final class ClusterEvents
-        implements ClusterListener, MastershipListener, GroupRole.PartitionOwnershipListener, AutoCloseable {
+public final class ClusterEvents implements ClusterListener, MastershipListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterEvents.class);
 
@@ -125,14 +124,14 @@ public final class ClusterEvents
         application.publish(new MasterLostEvent(epoch, cause), () -> lost != null && lost.delivered);
     }
 
-    @Override
-    public void onPartitionsGained(Map<Partition, Long> epochs, String cause) {
+    /** Reports that this node has become master of the partitions, each in the given epoch. */
+    void onPartitionsGained(Map<Partition, Long> epochs, String cause) {
         log.info("This node is master of {} in cluster '{}': {}", describe(epochs.keySet()), clusterName, cause);
         publish(new PartitionsGainedEvent(byName(epochs), cause));
     }
 
-    @Override
-    public void onPartitionsLost(Map<Partition, Long> epochs, String cause) {
+    /** Reports that this node is no longer master of the partitions. */
+    void onPartitionsLost(Map<Partition, Long> epochs, String cause) {
         log.info(
                 "This node is no longer master of {} in cluster '{}': {}",
                 describe(epochs.keySet()),
@@ -202,7 +201,7 @@ public final class ClusterEvents
 
     /** Publishes an event without logging the event. */
     public void publish(Object event) {
-        application.publish(event);
+        application.publish(event, () -> true);
     }
 
     @Override

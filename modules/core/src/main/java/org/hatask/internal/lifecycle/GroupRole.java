@@ -17,19 +17,9 @@ import org.hatask.internal.execute.TaskExecutor;
 public final class GroupRole implements GroupListener {
 
     private final Supplier<TaskExecutor> executor;
-    private final PartitionOwnershipListener listener;
+    private final ClusterEvents listener;
     private final ClusterState cluster;
     private final Drains.DrainLimits limits;
-
-    /** Receives changes in the partitions that this node owns. */
-    public interface PartitionOwnershipListener {
-
-        /** Reports that this node has become master of the partitions, each in the given epoch. */
-        void onPartitionsGained(Map<Partition, Long> epochs, String cause);
-
-        /** Reports that this node is no longer master of the partitions. */
-        void onPartitionsLost(Map<Partition, Long> epochs, String cause);
-    }
 
     /**
      * Creates the role.
@@ -38,10 +28,7 @@ public final class GroupRole implements GroupListener {
      * @param listener notified of gained and lost partitions
      */
     public GroupRole(
-            Supplier<TaskExecutor> executor,
-            PartitionOwnershipListener listener,
-            ClusterState cluster,
-            Drains.DrainLimits limits) {
+            Supplier<TaskExecutor> executor, ClusterEvents listener, ClusterState cluster, Drains.DrainLimits limits) {
         this.executor = executor;
         this.listener = listener;
         this.cluster = cluster;

@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 interface Connector {
 
     /** Initializes the resources for the first connection in advance. May block. */
-    void prepare();
+    default void prepare() {}
 
     /**
      * Opens a connection, attaches the endpoint, and blocks until the connection is open. An interrupt aborts the attempt.
@@ -31,5 +31,5 @@ interface Connector {
     void probe(URI uri) throws ConnectException;
 
     /** Stops accepting connections, if this connector also accepts them. */
-    void close();
+    default void close() {}
 }

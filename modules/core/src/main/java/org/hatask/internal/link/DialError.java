@@ -19,6 +19,7 @@ import javax.net.ssl.SSLException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Describes why a connection could not be opened. The server at the address is not authenticated, so the description contains nothing
@@ -57,14 +58,10 @@ record DialError(String reason, DialFailure failure, boolean expected) {
         if (rejected != null) {
             return fromHttpStatus(rejected.getResponse().statusCode());
         }
-        IOException ioError = find(error, IOException.class);
-        if (ioError != null) {
-            return new DialError(
-                    String.valueOf(rootCause(ioError).getMessage()),
-                    isNeverAccepted(error) ? DialFailure.OTHER : DialFailure.BROKEN,
-                    true);
-        }
-        return new DialError(String.valueOf(rootCause(error).getMessage()), DialFailure.OTHER, false);
+        boolean isIoError = find(error, IOException.class) != null;
+        Throwable root = NestedExceptionUtils.getMostSpecificCause(error);
+        DialFailure failure = isIoError && !isNeverAccepted(error) ? DialFailure.BROKEN : DialFailure.OTHER;
+        return new DialError(String.valueOf(root.getMessage()), failure, isIoError);
     }
 
     /** Describes an HTTP response that did not open a link. */
@@ -130,13 +127,5 @@ record DialError(String reason, DialFailure failure, boolean expected) {
             }
         }
         return null;
-    }
-
-    private static Throwable rootCause(Throwable error) {
-        Throwable root = error;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root;
     }
 }

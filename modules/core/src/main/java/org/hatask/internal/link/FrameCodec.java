@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
@@ -218,26 +217,16 @@ final class FrameCodec {
     }
 
     private static Frame decodeCall(ByteBuffer in) throws MalformedFrameException {
-        long correlationId = in.getLong();
-        String task = readString(in, MAX_NAME);
-        String signature = readString(in, MAX_SIGNATURE);
-        String taskId = readString(in, MAX_NAME);
-        int attempt = inRange(in.getInt(), 1, Integer.MAX_VALUE, "attempt number");
-        int partition = inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "partition number");
-        long epoch = in.getLong();
-        long remainingMillis = in.getLong();
-        Map<String, String> headers =
-                TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "header length"));
         return new Frame.Call(
-                correlationId,
-                task,
-                signature,
-                taskId,
-                attempt,
-                partition,
-                epoch,
-                remainingMillis,
-                headers,
+                in.getLong(), // correlation id
+                readString(in, MAX_NAME), // task name
+                readString(in, MAX_SIGNATURE),
+                readString(in, MAX_NAME), // task id
+                inRange(in.getInt(), 1, Integer.MAX_VALUE, "attempt number"),
+                inRange(in.getInt(), 0, Partition.MAX_COUNT - 1, "partition number"),
+                in.getLong(), // epoch
+                in.getLong(), // remaining milliseconds
+                TraceHeaders.decode(slice(in, Short.toUnsignedInt(in.getShort()), "header length")),
                 readRemaining(in));
     }
 
@@ -311,8 +300,7 @@ final class FrameCodec {
         in.get(bytes);
         String text = new String(bytes, StandardCharsets.UTF_8);
         // Invalid UTF-8 decodes to the replacement character. A replacement character that the peer really sent encodes
-        // to the same
-        // bytes again.
+        // to the same bytes again.
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))) {
             throw new MalformedFrameException("text that is not UTF-8");
         }

@@ -8,7 +8,10 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,13 @@ final class Handshake {
 
         static PeerId of(Node node) {
             return new PeerId(node.id(), node.incarnation());
+        }
+
+        /** Returns the nodes by their ids, in the given order. */
+        static Map<PeerId, Node> index(Collection<Node> nodes) {
+            Map<PeerId, Node> byId = new LinkedHashMap<>();
+            nodes.forEach(node -> byId.putIfAbsent(of(node), node));
+            return byId;
         }
     }
 
@@ -101,12 +111,8 @@ final class Handshake {
         Dialler(byte[] versions, byte[] key, String cluster, Node self, Node target) {
             this.versions = versions.clone();
             this.target = target;
-            byte[] prologue = prologue(
-                    versions,
-                    cluster,
-                    PeerId.of(self),
-                    PeerId.of(target),
-                    target.uri().toString());
+            String address = target.uri().toString();
+            byte[] prologue = prologue(versions, cluster, PeerId.of(self), PeerId.of(target), address);
             this.noise = new HandshakeState(concat(LABEL, prologue), psk(key));
             this.greeting = encodeGreeting(prologue, noise.writeFirst(ephemeralKeys, new byte[0]));
         }
@@ -363,7 +369,7 @@ final class Handshake {
         out.writeBytes(bytes);
     }
 
-    private static byte[] concat(byte[] a, byte[] b) {
+    static byte[] concat(byte[] a, byte[] b) {
         byte[] both = Arrays.copyOf(a, a.length + b.length);
         System.arraycopy(b, 0, both, a.length, b.length);
         return both;

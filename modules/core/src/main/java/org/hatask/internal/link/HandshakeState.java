@@ -90,10 +90,7 @@ final class HandshakeState {
     }
 
     private byte[] write(byte[] key, byte[] payload) {
-        byte[] encrypted = symmetric.encryptAndHash(payload);
-        byte[] message = Arrays.copyOf(key, key.length + encrypted.length);
-        System.arraycopy(encrypted, 0, message, key.length, encrypted.length);
-        return message;
+        return Handshake.concat(key, symmetric.encryptAndHash(payload));
     }
 
     private byte[] read(byte[] message) throws GeneralSecurityException {

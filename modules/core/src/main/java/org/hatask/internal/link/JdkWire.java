@@ -38,8 +38,8 @@ final class JdkWire implements Wire {
     @Override
     public void close(CloseCode code) {
         if (socket.isInputClosed() && socket.isOutputClosed()) {
-            socket.abort(); // Both directions are closed. Return quickly, because this thread may also read other
-            // links.
+            // Return quickly, because this thread may also read other links.
+            socket.abort();
             return;
         }
         socket.sendClose(clientCloseCode(code), "");

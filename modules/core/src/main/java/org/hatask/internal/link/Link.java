@@ -16,7 +16,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
@@ -52,11 +51,8 @@ final class Link {
     private final Outbox outbox;
     private final CipherState cipher;
     private final LinkMemoryBudget.PeerAccount memory;
+    private final LinkContext context;
     private final LinkSettings settings;
-    private final ArgumentCodec codec;
-    private final TaskReceiver receiver;
-    private final ServedCalls served;
-    private final LinkListener listener;
     private final LongSupplier nanoTime;
     private final Instant since = Instant.now();
     private final long createdNanos;
@@ -117,22 +113,15 @@ final class Link {
             Wire wire,
             LinkMemoryBudget.PeerAccount memory,
             Executor writer,
-            LinkSettings settings,
-            ArgumentCodec codec,
-            TaskReceiver receiver,
-            ServedCalls served,
-            LinkListener listener,
+            LinkContext context,
             LongSupplier nanoTime) {
         this.peer = agreement.peer();
         this.dialled = dialled;
         this.wire = wire;
         this.cipher = agreement.receive();
         this.memory = memory;
-        this.settings = settings;
-        this.codec = codec;
-        this.receiver = receiver;
-        this.served = served;
-        this.listener = listener;
+        this.context = context;
+        this.settings = context.settings();
         this.nanoTime = nanoTime;
         this.outbox = new Outbox(wire, agreement.send(), memory, writer, problem -> {
             log.debug("Failed to send to node {}; closing the link: {}", peer.nodeId(), problem.toString());
@@ -165,6 +154,7 @@ final class Link {
     /** Sends a call without blocking. The call's outcome completes when the response arrives, sending fails or the link closes. */
     void call(PendingCall call) {
         long id = call.id();
+        String task = call.attempt().task().name();
         byte[] frame;
         try {
             frame = FrameCodec.encode(call.frame(true));
@@ -172,26 +162,19 @@ final class Link {
                 frame = FrameCodec.encode(call.frame(false)); // Drop the trace headers rather than the call.
             }
         } catch (IllegalArgumentException e) {
-            call.outcome()
-                    .completeExceptionally(new TaskArgumentException(
-                            e.getMessage() + ".", call.attempt().task().name(), e));
+            call.outcome().completeExceptionally(new TaskArgumentException(e.getMessage() + ".", task, e));
             return;
         }
         if (isTooLarge(frame)) {
-            call.outcome()
-                    .completeExceptionally(new TaskArgumentException(
-                            tooLargeMessage(
-                                    "The arguments of " + call.attempt().task().name(), frame.length),
-                            call.attempt().task().name(),
-                            null));
+            String message = tooLargeMessage("The arguments of " + task, frame.length);
+            call.outcome().completeExceptionally(new TaskArgumentException(message, task, null));
             return;
         }
         lastUsedNanos = nanoTime.getAsLong();
         pending.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
         // Only a dialled link is written on the caller's thread. A servlet container breaks the connection if the
-        // writing thread is
-        // interrupted.
+        // writing thread is interrupted.
         Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
         if (offer != Outbox.OfferResult.ACCEPTED) {
             if (pending.remove(id) != null) {
@@ -242,24 +225,18 @@ final class Link {
 
     private Outcome readResult(TaskDefinition task, byte[] json) {
         try {
-            return new Outcome.Succeeded(codec.readResult(task, json));
+            return new Outcome.Succeeded(context.codec().readResult(task, json));
         } catch (TaskResultException e) {
             return new Outcome.Succeeded(null, e);
         } catch (RuntimeException | Error e) {
-            return new Outcome.Succeeded(
-                    null,
-                    new TaskResultException(
-                            "Task " + task + " was executed, but its result could not be deserialized",
-                            task.name(),
-                            null,
-                            null,
-                            e));
+            String message = "Task " + task + " was executed, but its result could not be deserialized";
+            return new Outcome.Succeeded(null, new TaskResultException(message, task.name(), null, null, e));
         }
     }
 
     private Outcome readError(TaskDefinition task, byte[] json) {
         try {
-            return codec.readError(task, json, peer.nodeId());
+            return context.codec().readError(task, json, peer.nodeId());
         } catch (RuntimeException | Error e) {
             return Outcome.Failed.of(e);
         }
@@ -314,7 +291,8 @@ final class Link {
             }
         } else if (frame instanceof Frame.Ask ask) {
             lastUsedNanos = nanoTime.getAsLong();
-            byte[] cachedResponse = served.queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
+            byte[] cachedResponse =
+                    context.served().queryOutcome(peer, ask.correlationId(), this, nanoTime.getAsLong());
             if (cachedResponse != null) {
                 send(cachedResponse);
             }
@@ -323,23 +301,23 @@ final class Link {
         } else if (frame instanceof Frame.Cancel cancel) {
             Frame.Call call = serving.get(cancel.correlationId());
             if (call != null) {
-                receiver.cancel(call, peer.nodeId());
+                context.receiver().cancel(call, peer.nodeId());
             }
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
             report = heartbeat.report();
-            listener.onReport(this, heartbeat.report());
+            context.listener().onReport(this, heartbeat.report());
             measureRoundTrip(heartbeat.timestamps());
         } else if (frame instanceof Frame.Poll) {
             if (pollPending.compareAndSet(false, true)) {
-                listener.onPoll(this);
+                context.listener().onPoll(this);
             }
         } else if (frame instanceof Frame.Statistics statistics) {
-            listener.onStatistics(this, statistics.json());
+            context.listener().onStatistics(this, statistics.json());
         } else if (frame instanceof Frame.Fragment fragment) {
             onFragment(fragment);
         } else if (frame instanceof Frame.GoAway) {
             goAwayReceived = true;
-            listener.onGoAway(this);
+            context.listener().onGoAway(this);
             outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), responseQueueLimit());
         } else if (frame instanceof Frame.GoAwayAck) {
             goAwayAcknowledged = true;
@@ -410,9 +388,9 @@ final class Link {
         }
         if (registered) {
             long id = call.correlationId();
-            receiver.receive(call, peer.nodeId(), response -> {
+            context.receiver().receive(call, peer.nodeId(), response -> {
                 byte[] frame = encode(response);
-                Link responseLink = served.complete(peer, id, frame, nanoTime.getAsLong());
+                Link responseLink = context.served().complete(peer, id, frame, nanoTime.getAsLong());
                 memory.release(reservedBytes);
                 responseLink.sendResponse(id, frame);
             });
@@ -431,7 +409,7 @@ final class Link {
             sendResponse(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
             return false;
         }
-        ServedCalls.RegistrationResult registration = served.register(peer, call, this);
+        ServedCalls.RegistrationResult registration = context.served().register(peer, call, this);
         if (registration == ServedCalls.RegistrationResult.DUPLICATE) {
             throw new MalformedFrameException("a correlation id that was used before");
         }
@@ -458,7 +436,7 @@ final class Link {
         }
         return FrameCodec.encode(new Frame.Result(
                 response.correlationId(),
-                codec.writeLostResult(tooLargeMessage("The result of the task", frame.length))));
+                context.codec().writeLostResult(tooLargeMessage("The result of the task", frame.length))));
     }
 
     /** Sends the response to a call of the peer. Usually runs on an executor thread. */
@@ -549,7 +527,7 @@ final class Link {
         boolean isValidEcho = timestamps.echo() > 0 && timestamps.echo() <= now;
         long elapsed = now - timestamps.echo();
         if (isValidEcho && timestamps.held() >= 0 && timestamps.held() <= elapsed) {
-            listener.onRoundTrip(this, Duration.ofNanos(elapsed - timestamps.held()));
+            context.listener().onRoundTrip(this, Duration.ofNanos(elapsed - timestamps.held()));
         }
     }
 
@@ -606,7 +584,7 @@ final class Link {
         if (!closed.compareAndSet(false, true)) {
             return false;
         }
-        listener.onClosed(this, timedOut);
+        context.listener().onClosed(this, timedOut);
         return true;
     }
 
@@ -616,15 +594,12 @@ final class Link {
         for (Long id : pending.keySet()) {
             PendingCall call = pending.remove(id);
             if (call != null) {
-                call.outcome()
-                        .complete(
-                                call.isWritten()
-                                        ? new Outcome.Unknown(reason, false, id)
-                                        : new Outcome.NotSent(reason));
+                Outcome outcome =
+                        call.isWritten() ? new Outcome.Unknown(reason, false, id) : new Outcome.NotSent(reason);
+                call.outcome().complete(outcome);
             }
         }
-        // Close the socket last, so that the waiting callers continue sooner. The link already sends and receives
-        // nothing.
+        // Close the socket last, so that the waiting callers continue sooner.
         wire.close(code);
     }
 

@@ -134,10 +134,6 @@ final class LinkClient implements Connector {
         }
     }
 
-    /** Does nothing, because the application's web server accepts the incoming connections. */
-    @Override
-    public void close() {}
-
     private synchronized HttpClient client(String scheme, ClientTls tls) {
         if (exhaustions != HeapGuard.exhaustions()) {
             // A client never recovers from an error on its thread. Healthy clients keep serving their open links.

@@ -3,7 +3,9 @@ package org.hatask.internal.link;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
@@ -11,10 +13,12 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.hatask.internal.link.PeerLinks.DialFailure;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.text.Durations;
@@ -23,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens links to other nodes.
+ * Opens links to other nodes, and keeps a link to each watched node. The watched nodes are an immutable snapshot.
  *
  * <p>Thread-safe. {@link PeerLinks} allows one dial per peer at a time. A dial connects on one of the {@code ha-link-dial} threads,
  * which this class owns, completes its handshake on the reading thread of the connection, and times out on the link timer.
@@ -35,16 +39,8 @@ final class LinkDialler {
     /** The maximum number of concurrent dials. High, because each unreachable machine blocks a thread for the connect timeout. */
     private static final int MAX_DIALS = 64;
 
-    /** Receives the results of dials on any thread. Must not block. */
-    interface DialListener {
-
-        void dialSucceeded(Node target);
-
-        /** Reports a refused connection. Called before {@link #dialFailed}, and before the waiting calls fail. */
-        void dialRefused(Node target);
-
-        void dialFailed(Node target, Duration retryAfter);
-    }
+    private record WatchList(
+            Map<PeerId, Node> targets, @Nullable PeerWatcher watcher) {}
 
     private final Handshake.LocalIdentity identity;
     private final Supplier<ClientTls> tls;
@@ -52,9 +48,10 @@ final class LinkDialler {
     private final long timeoutMillis;
     private final LinkRegistry registry;
     private final ScheduledExecutorService timer;
-    private final DialListener listener;
+
     private final ExecutorService threads = DaemonThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
     private final LogThrottle<PeerId> warnings = new LogThrottle<>(Duration.ofMinutes(10));
+    private volatile WatchList watch = new WatchList(Map.of(), null);
 
     LinkDialler(
             Handshake.LocalIdentity identity,
@@ -62,15 +59,14 @@ final class LinkDialler {
             Connector connector,
             Duration timeout,
             LinkRegistry registry,
-            ScheduledExecutorService timer,
-            DialListener listener) {
+            ScheduledExecutorService timer) {
         this.identity = identity;
         this.tls = tls;
         this.connector = connector;
         this.timeoutMillis = timeout.toMillis();
         this.registry = registry;
         this.timer = timer;
-        this.listener = listener;
+
         threads.execute(connector::prepare);
     }
 
@@ -109,6 +105,43 @@ final class LinkDialler {
             threads.execute(connecting);
         } catch (RejectedExecutionException e) {
             dial.fail(LinkRegistry.STOPPING, DialFailure.OTHER);
+        }
+    }
+
+    /** Replaces the watched nodes; see {@link LinkTransport#watch}. */
+    void watch(Collection<Node> targets, PeerWatcher watcher) {
+        Map<PeerId, Node> before = watch.targets();
+        Map<PeerId, Node> current = PeerId.index(targets);
+        watch = new WatchList(current, watcher);
+        if (!List.copyOf(current.values()).equals(List.copyOf(before.values()))) {
+            current.values().forEach(target -> ensureLink(target, true));
+        }
+    }
+
+    void redialIfWatched(PeerId id, boolean ignoreBackoff) {
+        Node target = watch.targets().get(id);
+        if (target != null) {
+            ensureLink(target, ignoreBackoff);
+        }
+    }
+
+    private void notifyWatcher(Node target, BiConsumer<PeerWatcher, Node> event) {
+        WatchList current = watch;
+        if (current.watcher() != null && current.targets().containsKey(PeerId.of(target))) {
+            event.accept(current.watcher(), target);
+        }
+    }
+
+    void redialWatched() {
+        watch.targets().values().forEach(target -> ensureLink(target, false));
+    }
+
+    /** Does not wait for the next tick, so that the death of a process that is just exiting is detected quickly. */
+    private void scheduleRedial(PeerId id, Duration backoff) {
+        try {
+            timer.schedule(() -> redialIfWatched(id, false), backoff.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            // This node is stopping.
         }
     }
 
@@ -170,7 +203,7 @@ final class LinkDialler {
             peer.removeWaiting().stream()
                     .filter(call -> !call.outcome().isDone())
                     .forEach(link::call);
-            listener.dialSucceeded(target);
+            notifyWatcher(target, PeerWatcher::onConnected);
             return link;
         }
 
@@ -194,10 +227,11 @@ final class LinkDialler {
             log.debug("Cannot open a link to {}: {}", target, reason);
             boolean refused = failure == DialFailure.REFUSED;
             if (refused) {
-                listener.dialRefused(target);
+                // Notify first, so that a dead master is reported before its callers retry.
+                notifyWatcher(target, PeerWatcher::onConnectionRefused);
             }
             List<PendingCall> waiting = peer.dialFailed(reason, failure, System.nanoTime());
-            listener.dialFailed(target, peer.remainingBackoff(System.nanoTime()));
+            scheduleRedial(PeerId.of(target), peer.remainingBackoff(System.nanoTime()));
             // The peer may be able to reach this node although this node cannot reach the peer.
             Link accepted = peer.firstOpen();
             if (accepted != null) {

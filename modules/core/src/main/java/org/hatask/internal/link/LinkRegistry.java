@@ -11,7 +11,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.link.Handshake.PeerId;
 import org.slf4j.Logger;
@@ -29,30 +28,17 @@ final class LinkRegistry {
 
     private static final Logger log = LoggerFactory.getLogger(LinkRegistry.class);
 
-    private final LinkSettings settings;
-    private final ArgumentCodec codec;
-    private final TaskReceiver receiver;
-    private final ServedCalls served;
-    private final Link.LinkListener listener;
-    private final LinkMemoryBudget backlog;
+    private final LinkContext context;
+    private final LinkMemoryBudget memory;
     private final Map<PeerId, PeerLinks> peers = new ConcurrentHashMap<>();
     private final ExecutorService writers = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-link-write-"));
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean leaving;
 
-    LinkRegistry(
-            LinkSettings settings,
-            ArgumentCodec codec,
-            TaskReceiver receiver,
-            ServedCalls served,
-            Link.LinkListener listener) {
-        this.settings = settings;
-        this.codec = codec;
-        this.receiver = receiver;
-        this.served = served;
-        this.listener = listener;
-        this.backlog = new LinkMemoryBudget(settings.maxWaiting());
+    LinkRegistry(LinkContext context) {
+        this.context = context;
+        this.memory = new LinkMemoryBudget(context.settings().maxWaiting());
     }
 
     /** Returns the state of a peer, and creates the state if necessary. */
@@ -76,19 +62,8 @@ final class LinkRegistry {
 
     /** Creates the link for a completed handshake, and sends everything that was waiting for a link to this peer. */
     Link establish(Handshake.Agreement agreement, boolean dialled, Wire wire) {
-        LinkMemoryBudget.PeerAccount account = backlog.account(agreement.peer());
-        Link link = new Link(
-                agreement,
-                dialled,
-                wire,
-                account,
-                writers,
-                settings,
-                codec,
-                receiver,
-                served,
-                listener,
-                System::nanoTime);
+        LinkMemoryBudget.PeerAccount account = memory.account(agreement.peer());
+        Link link = new Link(agreement, dialled, wire, account, writers, context, System::nanoTime);
         PeerLinks peer = peer(link.peer());
         List<PendingCall> waiting = peer.add(link);
         if (waiting == null || closed.get()) {
@@ -135,7 +110,8 @@ final class LinkRegistry {
     void flushAndClose(List<Link> links) {
         CompletableFuture<?>[] flushed = links.stream().map(Link::flushed).toArray(CompletableFuture<?>[]::new);
         try {
-            CompletableFuture.allOf(flushed).get(settings.flushTimeout().toMillis(), TimeUnit.MILLISECONDS);
+            CompletableFuture.allOf(flushed)
+                    .get(context.settings().flushTimeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

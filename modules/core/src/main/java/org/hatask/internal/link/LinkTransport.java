@@ -81,14 +81,7 @@ public final class LinkTransport implements TaskTransport {
             Supplier<NodeReport> report,
             LinkSettings settings,
             Supplier<ClientTls> tls) {
-        this(
-                new LocalIdentity(cluster, self, keys),
-                codec,
-                receiver,
-                report,
-                settings,
-                tls,
-                new LinkClient(settings.connectTimeout()));
+        this(cluster, self, keys, codec, receiver, report, settings, tls, new LinkClient(settings.connectTimeout()));
     }
 
     /**
@@ -105,19 +98,14 @@ public final class LinkTransport implements TaskTransport {
             Supplier<NodeReport> report,
             LinkSettings settings,
             MemoryPort port) {
-        this(
-                new LocalIdentity(cluster, self, keys),
-                codec,
-                receiver,
-                report,
-                settings,
-                ClientTls::platformDefault,
-                port);
+        this(cluster, self, keys, codec, receiver, report, settings, ClientTls::platformDefault, port);
         port.serve(acceptor);
     }
 
     private LinkTransport(
-            LocalIdentity identity,
+            String cluster,
+            Supplier<Node> self,
+            ClusterKeys keys,
             ArgumentCodec codec,
             TaskReceiver receiver,
             Supplier<NodeReport> report,
@@ -127,11 +115,12 @@ public final class LinkTransport implements TaskTransport {
         this.report = report;
         this.flushTimeout = settings.flushTimeout();
         this.connector = connector;
-        LinkEventRouter events = new LinkEventRouter();
-        this.registry = new LinkRegistry(settings, codec, receiver, served, events);
-        this.dialler = new LinkDialler(identity, tls, connector, settings.connectTimeout(), registry, timer, events);
+        LocalIdentity identity = new LocalIdentity(cluster, self, keys);
+        LinkContext context = new LinkContext(settings, codec, receiver, served, new LinkEventRouter());
+        this.registry = new LinkRegistry(context);
+        this.dialler = new LinkDialler(identity, tls, connector, settings.connectTimeout(), registry, timer);
         this.acceptor = new LinkAcceptor(identity, settings, registry);
-        this.monitor = new PeerMonitor(settings, registry, dialler, served, receiver, report);
+        this.monitor = new PeerMonitor(context, registry, dialler, report);
         long period = monitor.tickPeriodNanos();
         timer.scheduleWithFixedDelay(() -> tick(System.nanoTime()), period, period, TimeUnit.NANOSECONDS);
     }
@@ -200,7 +189,7 @@ public final class LinkTransport implements TaskTransport {
      * @param targets most important first; when the list changes, missing links are dialled without backoff
      */
     public void watch(Collection<Node> targets, PeerWatcher watcher) {
-        monitor.watch(targets, watcher);
+        dialler.watch(targets, watcher);
     }
 
     /**
@@ -303,8 +292,8 @@ public final class LinkTransport implements TaskTransport {
         connector.close();
     }
 
-    /** Passes the events of links and dials to the part that handles them. */
-    private final class LinkEventRouter implements Link.LinkListener, LinkDialler.DialListener {
+    /** Passes the events of links to the part that handles them. */
+    private final class LinkEventRouter implements Link.LinkListener {
 
         @Override
         public void onClosed(Link link, boolean timedOut) {
@@ -346,29 +335,6 @@ public final class LinkTransport implements TaskTransport {
             CompletableFuture<byte[]> awaited = registry.peer(link.peer()).awaitedStatistics();
             if (awaited != null) {
                 awaited.complete(received);
-            }
-        }
-
-        @Override
-        public void dialSucceeded(Node target) {
-            monitor.notifyWatcher(target, PeerWatcher::onConnected);
-        }
-
-        @Override
-        public void dialRefused(Node target) {
-            monitor.notifyWatcher(target, PeerWatcher::onConnectionRefused);
-        }
-
-        /** Does not wait for the next tick, so that the death of a process that is just exiting is detected quickly. */
-        @Override
-        public void dialFailed(Node target, Duration retryAfter) {
-            try {
-                timer.schedule(
-                        () -> monitor.redialIfWatched(PeerId.of(target), false),
-                        retryAfter.toNanos(),
-                        TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                // This node is stopping.
             }
         }
     }

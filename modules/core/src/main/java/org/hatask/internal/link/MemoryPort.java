@@ -89,9 +89,6 @@ public final class MemoryPort implements Connector {
     }
 
     @Override
-    public void prepare() {}
-
-    @Override
     public void probe(URI uri) throws ConnectException {
         if (!cut) {
             network.findPort(uri);

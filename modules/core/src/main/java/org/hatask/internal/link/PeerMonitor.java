@@ -1,10 +1,8 @@
 package org.hatask.internal.link;
 
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.Handshake.PeerId;
@@ -17,40 +15,28 @@ import org.slf4j.LoggerFactory;
  * Detects dead peers. Sends heartbeats, closes links that have timed out, reconnects to members and watched nodes, and cleans up after
  * nodes that have left the cluster.
  *
- * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members and the watched nodes are immutable snapshots,
- * which their setters replace. All other methods may run on any thread.
+ * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members are an immutable snapshot,
+ * which {@link #setMembers} replaces. All other methods may run on any thread.
  */
 final class PeerMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
 
-    private record WatchList(Map<PeerId, Node> targets, LinkTransport.@Nullable PeerWatcher watcher) {}
-
+    private final LinkContext context;
     private final LinkSettings settings;
     private final LinkRegistry registry;
     private final LinkDialler dialler;
-    private final ServedCalls served;
-    private final TaskReceiver receiver;
     private final Supplier<NodeReport> report;
     private final HeartbeatSchedule heartbeats;
 
     /** Null until the first cluster view. */
     private volatile @Nullable Map<PeerId, Node> members;
 
-    private volatile WatchList watch = new WatchList(Map.of(), null);
-
-    PeerMonitor(
-            LinkSettings settings,
-            LinkRegistry registry,
-            LinkDialler dialler,
-            ServedCalls served,
-            TaskReceiver receiver,
-            Supplier<NodeReport> report) {
-        this.settings = settings;
+    PeerMonitor(LinkContext context, LinkRegistry registry, LinkDialler dialler, Supplier<NodeReport> report) {
+        this.context = context;
+        this.settings = context.settings();
         this.registry = registry;
         this.dialler = dialler;
-        this.served = served;
-        this.receiver = receiver;
         this.report = report;
         this.heartbeats = new HeartbeatSchedule(settings.heartbeatInterval(), System.nanoTime());
     }
@@ -77,7 +63,7 @@ final class PeerMonitor {
             reconcileLinks(current, now);
             cancelOrphanedCalls(current);
         }
-        watch.targets().values().forEach(target -> dialler.ensureLink(target, false));
+        dialler.redialWatched();
     }
 
     /** Encodes the part of a heartbeat that all links share. */
@@ -102,15 +88,13 @@ final class PeerMonitor {
             // Accepted links have a longer timeout, which is pointless once another link to the peer has timed out.
             peer.links().forEach(other -> other.closeIfAlsoTimedOut(now));
         } else {
-            redialIfWatched(link.peer(), true);
+            dialler.redialIfWatched(link.peer(), true);
         }
     }
 
-    // --- members
-
     void setMembers(Collection<Node> nodes) {
         Map<PeerId, Node> before = members;
-        Map<PeerId, Node> current = byPeer(nodes);
+        Map<PeerId, Node> current = PeerId.index(nodes);
         members = current;
         // Dialling a frozen master takes seconds, in which its successor could already answer.
         registry.peers().forEach((id, peer) -> {
@@ -142,42 +126,11 @@ final class PeerMonitor {
      * after a broken link, and a node that shuts down normally waits for its last answers after leaving.
      */
     private void cancelOrphanedCalls(Map<PeerId, Node> current) {
-        for (PeerId caller : served.callers()) {
+        for (PeerId caller : context.served().callers()) {
             PeerLinks peer = registry.peers().get(caller);
             if (!current.containsKey(caller) && (peer == null || peer.firstOpen() == null)) {
-                receiver.cancelOrphanedCalls(served.runningCalls(caller));
+                context.receiver().cancelOrphanedCalls(context.served().runningCalls(caller));
             }
         }
-    }
-
-    // --- watched nodes
-
-    void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher) {
-        Map<PeerId, Node> before = watch.targets();
-        Map<PeerId, Node> current = byPeer(targets);
-        watch = new WatchList(current, watcher);
-        if (!List.copyOf(current.values()).equals(List.copyOf(before.values()))) {
-            current.values().forEach(target -> dialler.ensureLink(target, true));
-        }
-    }
-
-    void redialIfWatched(PeerId id, boolean ignoreBackoff) {
-        Node target = watch.targets().get(id);
-        if (target != null) {
-            dialler.ensureLink(target, ignoreBackoff);
-        }
-    }
-
-    void notifyWatcher(Node target, BiConsumer<LinkTransport.PeerWatcher, Node> event) {
-        WatchList current = watch;
-        if (current.watcher() != null && current.targets().containsKey(PeerId.of(target))) {
-            event.accept(current.watcher(), target);
-        }
-    }
-
-    private static Map<PeerId, Node> byPeer(Collection<Node> nodes) {
-        Map<PeerId, Node> byPeer = new LinkedHashMap<>();
-        nodes.forEach(node -> byPeer.putIfAbsent(PeerId.of(node), node));
-        return byPeer;
     }
 }

@@ -2,7 +2,6 @@ package org.hatask.internal.link;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,16 +54,7 @@ final class ServedCalls {
 
     private record CallKey(Handshake.PeerId caller, long id) {}
 
-    private static final class RunningCall {
-
-        private final Frame.Call call;
-        private Link responseLink;
-
-        RunningCall(Frame.Call call, Link responseLink) {
-            this.call = call;
-            this.responseLink = responseLink;
-        }
-    }
+    private record RunningCall(Frame.Call call, Link responseLink) {}
 
     /** An encoded response and the time at which the response was cached. */
     private record CachedResponse(byte[] frame, long sinceNanos) {}
@@ -115,7 +105,7 @@ final class ServedCalls {
         responses.put(key, cached);
         bytes += cached.frame().length;
         evictResponses(now);
-        return finished.responseLink;
+        return finished.responseLink();
     }
 
     /**
@@ -128,9 +118,9 @@ final class ServedCalls {
         CallKey key = new CallKey(caller, id);
         RunningCall current = running.get(key);
         if (current != null) {
-            current.responseLink.detachCall(current.call);
-            current.responseLink = link;
-            link.attachCall(current.call);
+            current.responseLink().detachCall(current.call());
+            running.put(key, new RunningCall(current.call(), link));
+            link.attachCall(current.call());
             return null;
         }
         CachedResponse cached = responses.get(key);
@@ -156,7 +146,7 @@ final class ServedCalls {
     synchronized List<Frame.Call> runningCalls(Handshake.PeerId caller) {
         return running.entrySet().stream()
                 .filter(entry -> entry.getKey().caller().equals(caller))
-                .map(entry -> entry.getValue().call)
+                .map(entry -> entry.getValue().call())
                 .toList();
     }
 
@@ -167,9 +157,7 @@ final class ServedCalls {
     }
 
     private void evictResponses(long now) {
-        for (Iterator<Map.Entry<CallKey, CachedResponse>> eldest =
-                        responses.entrySet().iterator();
-                eldest.hasNext(); ) {
+        for (var eldest = responses.entrySet().iterator(); eldest.hasNext(); ) {
             Map.Entry<CallKey, CachedResponse> entry = eldest.next();
             if (responses.size() <= MAX_RESPONSES
                     && bytes <= MAX_BYTES
@@ -184,16 +172,16 @@ final class ServedCalls {
     }
 
     private void evictDenied(long now) {
-        for (Iterator<Map.Entry<CallKey, Long>> eldest = denied.entrySet().iterator(); eldest.hasNext(); ) {
+        for (var eldest = denied.entrySet().iterator(); eldest.hasNext(); ) {
             Map.Entry<CallKey, Long> entry = eldest.next();
             if (denied.size() <= MAX_DENIED && now - entry.getValue() <= MAX_AGE.toNanos()) {
                 return;
             }
             eldest.remove();
-            EvictionWatermarks marks = watermarksFor(entry.getKey().caller());
-            marks.highestId = Math.max(marks.highestId, entry.getKey().id());
-            marks.highestDeniedId =
-                    Math.max(marks.highestDeniedId, entry.getKey().id());
+            CallKey key = entry.getKey();
+            EvictionWatermarks marks = watermarksFor(key.caller());
+            marks.highestId = Math.max(marks.highestId, key.id());
+            marks.highestDeniedId = Math.max(marks.highestDeniedId, key.id());
         }
     }
 
@@ -204,10 +192,7 @@ final class ServedCalls {
             known.highestId = callerEvicted ? Long.MAX_VALUE : 0;
             watermarks.put(caller, known);
             if (watermarks.size() > MAX_CALLERS) {
-                Iterator<Handshake.PeerId> leastRecentlyUsed =
-                        watermarks.keySet().iterator();
-                leastRecentlyUsed.next();
-                leastRecentlyUsed.remove();
+                watermarks.remove(watermarks.keySet().iterator().next()); // The least recently used caller.
                 callerEvicted = true;
             }
         }

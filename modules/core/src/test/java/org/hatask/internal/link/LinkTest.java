@@ -70,11 +70,12 @@ class LinkTest {
                 wire,
                 backlog.account(PEER),
                 Runnable::run,
-                TestNode.settings(Duration.ofSeconds(1), 1),
-                new TestTasks.Codec(),
-                tasks.receiver,
-                new ServedCalls(),
-                nobody,
+                new LinkContext(
+                        TestNode.settings(Duration.ofSeconds(1), 1),
+                        new TestTasks.Codec(),
+                        tasks.receiver,
+                        new ServedCalls(),
+                        nobody),
                 () -> {
                     atEachLookAtTheClock.run();
                     return System.nanoTime();

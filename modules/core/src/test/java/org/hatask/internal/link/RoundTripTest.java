@@ -63,11 +63,12 @@ class RoundTripTest {
                     wire,
                     new LinkMemoryBudget(1 << 20).account(new Handshake.PeerId("b", "b-1")),
                     Runnable::run,
-                    TestNode.settings(Duration.ofSeconds(1), 1),
-                    new TestTasks.Codec(),
-                    new TestTasks().receiver,
-                    new ServedCalls(),
-                    listener,
+                    new LinkContext(
+                            TestNode.settings(Duration.ofSeconds(1), 1),
+                            new TestTasks.Codec(),
+                            new TestTasks().receiver,
+                            new ServedCalls(),
+                            listener),
                     () -> this.nanos);
         }
 
