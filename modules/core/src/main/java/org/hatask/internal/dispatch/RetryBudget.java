@@ -103,7 +103,8 @@ public final class RetryBudget {
         if (now - last >= 0 && warnedNanos.compareAndSet(last, now + WARNING_PAUSE_NANOS)) {
             log.warn(
                     "The retry budget of this node ({}) is exhausted because many calls are failing; {} retries"
-                            + " were denied since startup. See /actuator/ha/tasks for the failing tasks",
+                            + " were denied since startup. A call whose retry is denied fails with its last error."
+                            + " See /actuator/ha/tasks for the failing tasks",
                     this,
                     denied.sum());
         }

@@ -271,7 +271,11 @@ final class Drain {
             interrupted.addAll(open);
             for (RunningAttempt entry : open) {
                 if (rules.restartable().test(entry) && !entry.isCancelled()) {
-                    log.info("Task {} is interrupted for the {} and will run again", entry.details(), rules.name());
+                    log.info(
+                            "Task {} is interrupted for the {} and will run again"
+                                    + ", so that the hand-over need not wait for this durable task",
+                            entry.details(),
+                            rules.name());
                     entry.stop(stop);
                 }
             }

@@ -164,7 +164,10 @@ final class FairPool {
                     return;
                 }
             }
-            log.error("No thread could be started for waiting tasks; trying again shortly", e);
+            log.error(
+                    "No thread could be started for waiting tasks; trying again shortly."
+                            + " If this repeats, check the memory and the thread limit of the process",
+                    e);
         }
     }
 
@@ -190,7 +193,11 @@ final class FairPool {
                 job.body.run();
             } catch (RuntimeException | Error e) {
                 release(job);
-                log.error("Unexpected error on a thread of task {}; the thread continues", job.task, e);
+                log.error(
+                        "Unexpected error on a thread of task {}; the thread continues."
+                                + " Unless the error is an OutOfMemoryError, report it as a bug of HA Task",
+                        job.task,
+                        e);
             } finally {
                 executing.remove();
                 // Clears the interrupt flag, which must not affect the next task.

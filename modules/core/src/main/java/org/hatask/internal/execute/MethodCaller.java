@@ -150,7 +150,7 @@ final class MethodCaller {
     private static void logFailure(Attempt attempt, Outcome.Failed failed) {
         StackTraceElement[] trace = failed.error().getStackTrace();
         log.info(
-                "Task {} called by node {} failed with {} at {}",
+                "Task {} called by node {} failed with {} at {}. The calling node receives the exception",
                 attempt,
                 attempt.callerNode(),
                 failed.typeNames().get(0),
@@ -186,7 +186,11 @@ final class MethodCaller {
         try {
             future.cancel(true);
         } catch (RuntimeException e) {
-            log.warn("The future of task {} could not be cancelled", entry.details(), e);
+            log.warn(
+                    "The future of task {} could not be cancelled."
+                            + " The task may keep running. Check the cancel method of the returned future",
+                    entry.details(),
+                    e);
         }
     }
 

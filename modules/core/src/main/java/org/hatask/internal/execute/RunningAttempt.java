@@ -364,7 +364,8 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         if (hasLostMastership()) {
             failedMasterCheck = true;
             throw new StaleEpochException("Task " + attempt + " runs for the master of " + attempt.partition()
-                    + " in epoch " + attempt.epoch() + ", but this node no longer holds a valid lease for that epoch");
+                    + " in epoch " + attempt.epoch() + ", but this node no longer holds a valid lease for that epoch."
+                    + " The task must stop, because another node may be master");
         }
     }
 }

@@ -453,7 +453,10 @@ public final class TaskExecutor implements AutoCloseable {
                 if (unreported != null) {
                     Throwable error = unreported;
                     unreported = null;
-                    log.error("The task watchdog failed with an unexpected error and continues", error);
+                    log.error(
+                            "The task watchdog failed with an unexpected error and continues."
+                                    + " Timeouts of tasks may have been detected late",
+                            error);
                 }
                 drains.advance(nanoTime.getAsLong());
                 long now = System.nanoTime();
@@ -483,7 +486,11 @@ public final class TaskExecutor implements AutoCloseable {
                 stopIfOverdue(entry, now);
             } else {
                 finishWithoutRunning(entry, new Outcome.Unknown("the executor failed with " + error, false));
-                log.error("The executor failed while running task {}; the outcome is unknown", entry.details(), error);
+                log.error(
+                        "The executor failed while running task {}; the outcome is unknown."
+                                + " The method may have run, so check its effects unless the task is retried",
+                        entry.details(),
+                        error);
             }
         }
         threads.pools().forEach(FairPool::resume);
@@ -492,7 +499,8 @@ public final class TaskExecutor implements AutoCloseable {
     private static void stopIfOverdue(RunningAttempt entry, long now) {
         if (entry.isOverdue(now) && entry.stopReason() == null) {
             log.warn(
-                    "Task {} exceeded its timeout of {}; interrupting it",
+                    "Task {} exceeded its timeout of {}; interrupting it."
+                            + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks",
                     entry.details(),
                     entry.details().task().timeoutText());
             entry.stop(RunningAttempt.StopCause.TIMED_OUT);
@@ -607,7 +615,8 @@ public final class TaskExecutor implements AutoCloseable {
         for (RunningAttempt entry : running) {
             if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
                 log.warn(
-                        "Interrupting task {}, because the mastership of {} in epoch {} has ended",
+                        "Interrupting task {}, because the mastership of {} in epoch {} has ended."
+                                + " The task's retry and onNodeLoss settings decide whether it runs again",
                         entry.details(),
                         partition,
                         epoch);

@@ -94,7 +94,10 @@ final class ThreadState {
             } catch (RuntimeException | LinkageError e) {
                 if (!warned) {
                     warned = true;
-                    log.warn("A thread-local could not be cleared after a task; the next task may see its value", e);
+                    log.warn(
+                            "A thread-local could not be cleared after a task; the next task may see its value."
+                                    + " The stack trace shows the class that holds the value and must be fixed. Further failures are not logged",
+                            e);
                 }
             }
         }

@@ -180,7 +180,8 @@ public final class ValueCopier {
         if (warned.add(task.name() + " " + argument)) {
             log.warn(
                     "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see the"
-                            + " change. Return the modified value instead. (ha.dispatch.warn-of-changed-arguments)",
+                            + " change. Return the modified value instead."
+                            + " To disable this warning, set ha.dispatch.warn-of-changed-arguments=false",
                     task,
                     argument);
         }

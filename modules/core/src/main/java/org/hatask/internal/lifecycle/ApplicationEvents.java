@@ -58,7 +58,11 @@ final class ApplicationEvents implements AutoCloseable {
             problems.clear(PROBLEM);
         } catch (RuntimeException | Error e) {
             current = null;
-            log.error("An application event listener failed on {}; later events are still delivered", event, e);
+            log.error(
+                    "An application event listener failed on {}; later events are still delivered."
+                            + " This event is not delivered again. Fix the listener that the stack trace shows",
+                    event,
+                    e);
             problems.show(PROBLEM, "an application event listener failed on " + event + ": " + e);
         }
     }
@@ -69,7 +73,7 @@ final class ApplicationEvents implements AutoCloseable {
                     + Durations.format(SLOW_LISTENER_THRESHOLD)
                     + "; later events are delayed until the listener returns";
             problems.show(PROBLEM, text);
-            log.warn("{}", text);
+            log.warn("Slow event listener: {}. Move long work from the listener to another thread", text);
             if (current != event) {
                 problems.clear(PROBLEM); // The listener has just returned.
             }

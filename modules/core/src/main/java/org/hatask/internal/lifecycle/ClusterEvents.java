@@ -90,7 +90,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
             publish(new MasterElectedEvent(master.nodeId(), master.epoch(), master.since(), master.cause()));
         } else if (master == null && before.master() != null) {
             log.info(
-                    "Cluster '{}' has no master; the last master was {} in epoch {}",
+                    "Cluster '{}' has no master; the last master was {} in epoch {}."
+                            + " MASTER tasks cannot run until a node is elected, or promoted by an operator",
                     clusterName,
                     before.master().nodeId(),
                     before.master().epoch());
@@ -180,12 +181,16 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
         if (panic) {
             log.warn(
                     "{} of {} nodes of cluster '{}' look sick to this node. The cause may be a shared dependency or this node,"
-                            + " so no node is ejected (panic mode)",
+                            + " so no node is ejected (panic mode)."
+                            + " The sick nodes keep receiving calls. Check the failing tasks in /actuator/ha/tasks",
                     sick,
                     living,
                     clusterName);
         } else {
-            log.info("Panic mode has ended in cluster '{}'; this node ejects sick nodes again", clusterName);
+            log.info(
+                    "Panic mode has ended in cluster '{}'; this node ejects sick nodes again,"
+                            + " so they receive no calls while other nodes are healthy",
+                    clusterName);
         }
     }
 
@@ -193,7 +198,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     public void sickTaskDetected(SickTask task) {
         log.warn(
                 "Task {} is overdue on nodes {} of cluster '{}'. The task is the likely cause, so no further node is "
-                        + "ejected because of this task",
+                        + "ejected because of this task."
+                        + " Find out why the task runs past its timeout and ignores the interrupt",
                 task.task(),
                 task.nodes(),
                 clusterName);

@@ -231,7 +231,11 @@ public final class MasterRole implements MastershipListener, Supervised {
         try {
             collaborators.get().duties().onDemoted(period.epoch);
         } catch (RuntimeException e) {
-            log.error("Failed to stop the master's duties of epoch {}; the demotion continues", period.epoch, e);
+            log.error(
+                    "Failed to stop the master's duties of epoch {}; the demotion continues."
+                            + " Some @PrimaryOnly beans may still be running. If so, restart this node",
+                    period.epoch,
+                    e);
         }
     }
 

@@ -161,7 +161,8 @@ public final class NodeLifecycle implements SmartLifecycle {
         await(inBackground(membership::leave), until(deadline).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
-                "Node {} has left cluster '{}': mastership handed over after {}, drained after {}",
+                "Node {} has left cluster '{}': mastership handed over after {}, drained after {}"
+                        + " (both measured from the start of the shutdown)",
                 node.id(),
                 clusterName,
                 Durations.format(Duration.ofMillis((handedOver - start) / 1_000_000)),

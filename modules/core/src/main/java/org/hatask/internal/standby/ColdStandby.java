@@ -182,7 +182,8 @@ public final class ColdStandby
         stopAndDestroyAll();
         setState(StandbyState.FAILED);
         log.warn(
-                "{}. The promotion was rolled back after {}; this node stays on standby",
+                "{}. The promotion was rolled back after {}; this node stays on standby."
+                        + " Fix the cause if the promotion was not just interrupted",
                 problem,
                 Durations.format(elapsedSince(start)));
         return new HaException(problem, error);
@@ -198,7 +199,7 @@ public final class ColdStandby
         if (!lockOrInterrupt()) {
             log.warn(
                     "Bean '{}' is still being created after {} and ignores the interrupt; the demotion waits for"
-                            + " the bean",
+                            + " the bean. If the bean stays blocked, terminate this process",
                     status.bean(),
                     Durations.format(stopTimeout));
             scope.lock().lock();
@@ -289,7 +290,7 @@ public final class ColdStandby
         if (!lockOrInterrupt()) {
             log.error(
                     "Bean '{}' is still being created and cannot be stopped; the shutdown continues without"
-                            + " stopping the @PrimaryOnly beans",
+                            + " stopping the @PrimaryOnly beans. Make the creation of this bean respond to interrupts",
                     status.bean());
             return;
         }

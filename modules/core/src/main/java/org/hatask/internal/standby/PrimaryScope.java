@@ -181,7 +181,9 @@ final class PrimaryScope implements Scope {
             createDependencies(bean);
             Object instance = factory.getObject();
             if (instance.equals(null)) {
-                throw new IllegalStateException("The @Bean method returned null");
+                throw new IllegalStateException(
+                        "The @Bean method returned null, which is not allowed for the @PrimaryOnly bean '" + bean.name()
+                                + "'");
             }
             instances.put(bean.name(), instance);
             newestFirst.addFirst(bean);
@@ -247,7 +249,11 @@ final class PrimaryScope implements Scope {
                 callback.run();
             }
         } catch (RuntimeException | Error e) {
-            log.warn("Failed to destroy bean '{}'; continuing with the remaining beans", name, e);
+            log.warn(
+                    "Failed to destroy bean '{}'; continuing with the remaining beans."
+                            + " Resources of this @PrimaryOnly bean may stay open. Fix its destroy method",
+                    name,
+                    e);
         } finally {
             instances.remove(name);
             newestFirst.remove(bean);

@@ -127,7 +127,7 @@ public final class PropagatedContext implements CallerContext {
             // DEL is the only unprintable ASCII character that Jackson does not escape. DEL occurs only inside strings.
             text = JSON.writeValueAsString(values).replace("\u007f", "\\u007f");
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e);
+            throw new IllegalStateException("The caller's context for task " + taskName + " cannot be serialized", e);
         }
         if (text.length() > MAX_LENGTH) {
             throw new TaskRejectedException(
@@ -143,14 +143,19 @@ public final class PropagatedContext implements CallerContext {
     @Override
     public void restore(String captured) {
         if (captured.length() > MAX_LENGTH) {
-            log.warn("The caller's context is longer than {} characters; the task runs without it", MAX_LENGTH);
+            log.warn(
+                    "The caller's context is longer than {} characters; the task runs without it."
+                            + " The context holds the propagated thread-local values. Check whether the stored task was modified",
+                    MAX_LENGTH);
             return;
         }
         JsonNode values;
         try {
             values = JSON.readTree(captured);
         } catch (JsonProcessingException | NumberFormatException e) {
-            log.warn("The caller's context is not valid JSON; the task runs without it");
+            log.warn(
+                    "The caller's context is not valid JSON; the task runs without it."
+                            + " The context holds the propagated thread-local values. Check whether the stored task was modified");
             return;
         }
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
@@ -200,7 +205,8 @@ public final class PropagatedContext implements CallerContext {
         } catch (JsonProcessingException | RuntimeException e) {
             // The exception would repeat stored text in the log.
             log.warn(
-                    "The caller's context value '{}' cannot be restored ({}); the task runs without it",
+                    "The caller's context value '{}' cannot be restored ({}); the task runs without it."
+                            + " Check that its ThreadLocalAccessor uses the same type on all nodes",
                     accessor.key(),
                     e.getClass().getName());
         }

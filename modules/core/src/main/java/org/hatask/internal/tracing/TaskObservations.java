@@ -281,6 +281,7 @@ public final class TaskObservations implements TaskObserver {
                 failureLogged = true;
                 log.warn(
                         "An observation handler failed. Tasks continue, but their traces may be incomplete."
+                                + " Fix the Micrometer ObservationHandler that the stack trace shows."
                                 + " Further handler failures are not logged",
                         e);
             }
