@@ -55,7 +55,7 @@ record CommandRules(boolean operatorChoosesMaster) {
             return Optional.of(notAMember(command.node(), view));
         }
         if (!node.masterEligible() || !node.acceptsTasks()) {
-            return Optional.of("Node " + node.id() + " cannot lead: "
+            return Optional.of("Node " + node.id() + " cannot become master: "
                     + (node.masterEligible() ? "ha.node.accepts-tasks" : "ha.node.master-eligible")
                     + " is false on that node, or the node cannot accept links. See the log of that node.");
         }

@@ -248,7 +248,7 @@ final class DeadMasterRemover {
         loop.onResult(session.write(writes), response -> {
             if (response.isDone()) {
                 log.info(
-                        "[{}] Deposed {}, master of epoch {}: its process is gone",
+                        "[{}] Deposed {}, master of epoch {}: its process is gone. Another node can now become master",
                         store.cluster(),
                         master.nodeId(),
                         master.epoch());

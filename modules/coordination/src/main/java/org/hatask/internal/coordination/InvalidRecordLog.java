@@ -55,7 +55,11 @@ public final class InvalidRecordLog {
         }
         countInPeriod++;
         if (countInPeriod <= MAX_PER_PERIOD) {
-            log.warn("[{}] {} {}", cluster, OneLine.of(path), OneLine.of(problem));
+            log.warn(
+                    "[{}] Invalid record in the coordination store: {} {}",
+                    cluster,
+                    OneLine.of(path),
+                    OneLine.of(problem));
         } else if (countInPeriod == MAX_PER_PERIOD + 1) {
             log.warn(
                     "[{}] Many records in the coordination store were not written by this cluster, such as {}."

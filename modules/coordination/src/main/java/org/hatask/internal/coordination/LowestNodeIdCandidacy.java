@@ -181,8 +181,9 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     public void onRefused(StoreResponse response) {
-        String text = "This node cannot enter the election: " + record.path() + " could not be created ("
-                + response.detail() + "); check the permissions of the parent record";
+        String text =
+                "This node cannot enter the election: " + record.path() + " could not be created (" + response.detail()
+                        + "); check the permissions of the parent record. This node cannot become master until then";
         if (store.problems().show(PROBLEM, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }

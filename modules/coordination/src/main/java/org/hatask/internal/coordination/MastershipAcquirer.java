@@ -190,7 +190,7 @@ final class MastershipAcquirer {
         if (died && !crashDelayLogged) {
             crashDelayLogged = true;
             log.info(
-                    "[{}] The previous process of node {} stopped {} after becoming master; the node can lead again"
+                    "[{}] The previous process of node {} stopped {} after becoming master; the node can become master again"
                             + " after an uptime of {}",
                     store.cluster(),
                     self.id(),
@@ -285,7 +285,7 @@ final class MastershipAcquirer {
         long lastSeen = lastSeenEpoch();
         log.warn(
                 "[{}] {} has lost the epochs; raising the stored epoch from {} to {}, the last epoch that this"
-                        + " node has seen",
+                        + " node has seen. The cluster recovers by itself; check why the store lost data",
                 store.cluster(),
                 store.name(),
                 version,

@@ -38,7 +38,8 @@ final class MastershipNotifier {
             notifyListener(() -> listener.onGained(term.epoch()));
             lease.watchExpiry(term.session(), () -> announced == term, () -> {
                 log.warn(
-                        "[{}] Node {} is no longer master of epoch {}: {}",
+                        "[{}] Node {} is no longer master of epoch {}: {}. Its MASTER tasks are stopped."
+                                + " Check for long pauses of this process and for a slow coordination store",
                         store.cluster(),
                         state.view().self().id(),
                         term.epoch(),

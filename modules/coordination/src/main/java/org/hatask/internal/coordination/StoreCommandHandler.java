@@ -77,7 +77,7 @@ public final class StoreCommandHandler implements CommandHandler {
                 TimeUnit.MILLISECONDS);
         return response.thenApply(finished -> {
             log.info(
-                    "[{}] {} of {}: {}{}",
+                    "[{}] Result of the operator command {} of node {}: {}{}",
                     store.cluster(),
                     finished.kind(),
                     finished.node(),
@@ -244,7 +244,10 @@ public final class StoreCommandHandler implements CommandHandler {
 
         private <T> void onResult(CompletableFuture<T> request, Consumer<T> callback) {
             request.thenAcceptAsync(callback, loop).exceptionally(failure -> {
-                log.error("[{}] Unexpected error in an operator command; the command fails", store.cluster(), failure);
+                log.error(
+                        "[{}] Unexpected error in an operator command; the command fails. Check /actuator/ha before you repeat it",
+                        store.cluster(),
+                        failure);
                 finish(CommandResult.FAILED, "Internal error, see the log of this node.");
                 return null;
             });
@@ -364,7 +367,8 @@ public final class StoreCommandHandler implements CommandHandler {
             loop.schedule(RETRY_PAUSE, () -> update(change, tries - 1));
         } else {
             log.warn(
-                    "[{}] The result of an operator command could not be written to {}; the history lacks this result",
+                    "[{}] The result of an operator command could not be written to {}; the history lacks this result."
+                            + " Check the current state at /actuator/ha",
                     store.cluster(),
                     paths.assigned());
         }

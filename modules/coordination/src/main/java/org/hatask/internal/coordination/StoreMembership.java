@@ -137,7 +137,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
             String text =
                     store.name() + " refuses access below " + store.paths().root() + " (" + response.detail()
-                            + "): check ha.zookeeper.auth against the ACLs of the existing nodes";
+                            + "): check ha.zookeeper.auth against the ACLs of the existing znodes. This node keeps retrying";
             if (store.problems().show(ACCESS_PROBLEM, text)) {
                 log.warn("[{}] {}", store.cluster(), text);
             }

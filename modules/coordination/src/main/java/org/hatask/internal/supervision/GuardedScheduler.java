@@ -103,7 +103,8 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         HeapGuard.awaitAvailable();
         try {
             log.error(
-                    "Unexpected failure on engine thread {}",
+                    "Unexpected failure on engine thread {}. One internal step of HA Task was aborted."
+                            + " Check /actuator/health, and report this stack trace if the failure repeats",
                     Thread.currentThread().getName(),
                     error);
         } catch (Throwable ignored) {

@@ -114,7 +114,9 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
             return; // Both threads also end when a handle ends regularly.
         }
         if (zooKeeper.getState().isAlive()) {
-            log.error("A thread of the ZooKeeper client has died. This node abandons the session and opens a new one");
+            log.error(
+                    "A thread of the ZooKeeper client has died. This node abandons the session and opens a new one by itself."
+                            + " It loses any mastership and rejoins the cluster");
         }
         zooKeeper.getTestable().injectSessionExpiration();
         if (hasDied(dead.eventThread)) {

@@ -82,7 +82,11 @@ public final class DevelopmentServer extends HostedServer {
     @Nullable
     EmbeddedZooKeeper tryToStart() {
         if (!RESERVED_IN_PROCESS.add(lockFile)) {
-            report("is hosted by another application context of this process");
+            if (statusChanged("other context")) {
+                log.info(
+                        "The ZooKeeper server at {} is hosted by another application context of this process",
+                        connectString());
+            }
             return null;
         }
         reservedInProcess = true;
@@ -93,25 +97,41 @@ public final class DevelopmentServer extends HostedServer {
             if (opened.tryLock() != null) {
                 return host();
             }
-            report("is hosted by another process");
+            if (statusChanged("other process")) {
+                log.info("The ZooKeeper server at {} is hosted by another process", connectString());
+            }
         } catch (Exception e) {
-            report("could not be started in this process; retrying: " + EmbeddedZooKeeper.describeRootCause(e));
+            String cause = EmbeddedZooKeeper.describeRootCause(e);
+            if (statusChanged(cause)) {
+                log.info(
+                        "The ZooKeeper server at {} could not be started in this process; retrying: {}",
+                        connectString(),
+                        cause);
+            }
         }
         return null;
     }
 
     private @Nullable EmbeddedZooKeeper host() throws Exception {
         if (!isPortFree()) {
-            report(
-                    "is not hosted here, because another program uses its port. This node connects to that program. If it refuses"
-                            + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port");
+            if (statusChanged("port in use")) {
+                log.info(
+                        "The ZooKeeper server at {} is not hosted here, because another program uses its port. This node connects to that program. If it refuses"
+                                + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port",
+                        connectString());
+            }
             return null;
         }
         EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
                 EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick),
                 new InetSocketAddress("127.0.0.1", port),
                 new ClientPort(login));
-        report("is hosted by this process, for development only; data in " + dataDir);
+        if (statusChanged("this process")) {
+            log.info(
+                    "The ZooKeeper server at {} is hosted by this process, for development only; data in {}",
+                    connectString(),
+                    dataDir);
+        }
         return server;
     }
 
@@ -125,12 +145,11 @@ public final class DevelopmentServer extends HostedServer {
         }
     }
 
-    /** Logs the status if it has changed since the last poll. */
-    private void report(String status) {
-        if (!status.equals(reported)) {
-            reported = status;
-            log.info("The ZooKeeper server at {} {}", connectString(), status);
-        }
+    /** Remembers the result of this poll, and returns whether the previous poll had another result, so that each is logged once. */
+    private boolean statusChanged(String status) {
+        boolean changed = !status.equals(reported);
+        reported = status;
+        return changed;
     }
 
     @Override

@@ -120,7 +120,10 @@ final class EmbeddedZooKeeper implements AutoCloseable {
             try {
                 files.close();
             } catch (IOException e) {
-                log.warn("Could not close the files of the embedded ZooKeeper server in {}", config.getDataDir(), e);
+                log.warn(
+                        "Could not close the files of the embedded ZooKeeper server in {}. They may stay open until the process ends",
+                        config.getDataDir(),
+                        e);
             }
         };
     }

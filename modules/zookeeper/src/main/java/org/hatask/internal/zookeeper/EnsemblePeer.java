@@ -71,7 +71,8 @@ public final class EnsemblePeer extends HostedServer {
                 if (!found.equals(number)) {
                     throw new IllegalStateException("The data in " + dataDir + " belongs to peer " + found
                             + " of ha.zookeeper.embedded.ensemble, but node '" + peer.nodeId() + "' is peer " + number
-                            + ". Restore the order of the list, or delete the directory to start as a new peer");
+                            + ". A peer's number is its position in that list."
+                            + " Restore the order of the list, or delete the directory to start as a new peer");
                 }
             } else {
                 Files.writeString(myid, number);
@@ -79,7 +80,7 @@ public final class EnsemblePeer extends HostedServer {
         } catch (IOException e) {
             throw new IllegalStateException(
                     "The data directory " + dataDir + " of the embedded ZooKeeper peer cannot be written: "
-                            + e.getMessage(),
+                            + e.getMessage() + ". Fix its permissions, or change ha.zookeeper.embedded.data-dir",
                     e);
         }
     }
@@ -108,7 +109,8 @@ public final class EnsemblePeer extends HostedServer {
             if (!problem.equals(reported)) {
                 reported = problem;
                 log.warn(
-                        "Could not start peer {} of the embedded ZooKeeper ensemble at {}; retrying: {}",
+                        "Could not start peer {} of the embedded ZooKeeper ensemble at {}; retrying: {}."
+                                + " The ensemble works only while more than half of its peers run",
                         peer.number(),
                         clientAddress,
                         problem);

@@ -55,7 +55,8 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
      */
     public static EnsembleSettings parse(List<String> texts, boolean remoteClients) {
         if (texts.isEmpty()) {
-            throw new IllegalArgumentException("ha.zookeeper.embedded.ensemble is empty");
+            throw new IllegalArgumentException(
+                    "ha.zookeeper.embedded.ensemble is empty. List the nodes as nodeId@host, or remove the property");
         }
         List<Peer> peers = new ArrayList<>();
         Set<String> nodeIds = new HashSet<>();

@@ -45,7 +45,11 @@ final class HostLookup implements StaticHostProvider.Resolver {
             String text = "Cannot resolve the ZooKeeper host '" + name
                     + "'. Correct ha.zookeeper.connect-string or the DNS entry";
             if (problems.show(problemKey, text)) {
-                log.warn("[{}] {}. This node keeps retrying", cluster, text);
+                log.warn(
+                        "[{}] Cannot resolve the ZooKeeper host '{}'. Correct ha.zookeeper.connect-string or the DNS entry."
+                                + " This node keeps retrying",
+                        cluster,
+                        name);
             }
             throw e;
         }

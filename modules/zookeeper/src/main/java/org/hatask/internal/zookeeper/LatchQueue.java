@@ -131,7 +131,7 @@ final class LatchQueue implements CandidateQueue {
                     + store.paths().election()
                     + " could not be created. Check ha.zookeeper.auth and the ACL of that path";
             store.problems().show(PROBLEM, text);
-            log.warn("[{}] {}", store.cluster(), text);
+            log.warn("[{}] {}. This node keeps retrying", store.cluster(), text);
             enter();
         }
     }

@@ -284,6 +284,9 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                     + ". No node can hold the mastership safely. Raise maxSessionTimeout of the servers or correct"
                     + " ha.zookeeper.tick-time";
             problems.show("session", text);
+        } else {
+            text += ". The granted timeout applies. Set ha.zookeeper.session-timeout to a value between"
+                    + " minSessionTimeout and maxSessionTimeout of the servers";
         }
         log.warn("[{}] {}", settings.cluster(), text);
     }
@@ -306,12 +309,14 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                         Durations.format(lasted));
             case SUSPENDED ->
                 log.warn(
-                        "[{}] Lost the connection to ZooKeeper at {}; reconnecting. This node's leases expire unless it reconnects in time",
+                        "[{}] Lost the connection to ZooKeeper at {}; reconnecting. This node's leases expire unless it reconnects in time,"
+                                + " and it then loses any mastership",
                         settings.cluster(),
                         settings.connectString());
             case LOST ->
                 log.warn(
-                        "[{}] The ZooKeeper session has expired. This node rejoins the cluster when it has a new session",
+                        "[{}] The ZooKeeper session has expired. This node has lost its membership and any mastership."
+                                + " It rejoins the cluster when it has a new session",
                         settings.cluster());
             case CONNECTING -> log.trace("Unexpected change from {} to CONNECTING", before);
         }

@@ -341,7 +341,9 @@ public final class DeclarationGate implements Store {
             if (decided.isDone()) {
                 log.error("{} {} This node executes no tasks until the conflict is resolved", problem, remedy);
             } else {
-                log.warn("{} Waiting in case those nodes have just stopped", problem);
+                log.warn(
+                        "{} This node waits in case the conflicting nodes have just stopped. If the conflict remains, the startup fails",
+                        problem);
             }
         }
         // As a member, this node would go on reporting itself as healthy. The other members must stay in the view,

@@ -72,7 +72,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                         TimeUnit.MILLISECONDS)
                 .thenApply(finished -> {
                     log.info(
-                            "[{}] {} for {}: {}, {}",
+                            "[{}] Result of the operator command '{}' for group {}: {}, {}",
                             clusterName,
                             description,
                             group,
@@ -167,7 +167,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         Assignment next = groups.assignments.allocator(current).move(partition, null, description);
         if (next == null) {
-            throw new CommandRefusedException("No other node could be master of " + partition + ".");
+            throw new CommandRefusedException(
+                    "No other node could be master of " + partition + ". Start or resume one first.");
         }
         return next;
     }
@@ -183,7 +184,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         if (drains && !groups.assignments.allocator(current).canAnotherNodeLead(group, action.node())) {
             throw new CommandRefusedException(
-                    "No other node could lead group " + group + ": start or resume one first.");
+                    "No other node could be master of group " + group + ": start or resume one first.");
         }
         Map<String, Set<String>> next = new HashMap<>(current.drained());
         Set<String> nodes = new TreeSet<>(next.getOrDefault(group, Set.of()));

@@ -366,7 +366,8 @@ final class CacheSynchronizer implements AutoCloseable {
                 log.debug("Loading the tasks from ZooKeeper was interrupted: {}", reason);
             } else {
                 log.warn(
-                        "Loading the tasks from ZooKeeper failed: {}. The task store is unavailable until a load succeeds",
+                        "Loading the tasks from ZooKeeper failed: {}. The task store is unavailable until a load succeeds;"
+                                + " the next operation on the store tries again",
                         reason);
             }
             markUnsynced(reason, false);

@@ -175,7 +175,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (cache.size() + tasks.size() > limits.open() + 2 * limits.finished()) {
             throw new TaskStoreException(
                     subject + " not stored: the ZooKeeper task store has " + cache.size()
-                            + " tasks, most of which have finished but are not deleted yet. "
+                            + " tasks, most of which have finished but are not deleted yet. Submit again later. "
                             + USE_JDBC,
                     null);
         }
@@ -460,7 +460,8 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (unresolved > 0) {
             log.warn(
                     "Deleted the {} oldest failed tasks although they were not dismissed, because the task store in ZooKeeper"
-                            + " keeps at most {} finished tasks. Retry or dismiss the others.",
+                            + " keeps at most {} finished tasks. The deleted tasks can no longer be retried."
+                            + " Retry or dismiss (acknowledge) the remaining failed tasks in the console or at /actuator/ha/durable.",
                     unresolved,
                     limits.finished());
         }
