@@ -29,7 +29,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** A record in ZooKeeper leads a node to a stranger: nothing but names is said there. */
+/** Tests that a node sends only names when a member record in ZooKeeper directs the node to an untrusted server. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class AddressElsewhereTest {
@@ -58,7 +58,7 @@ class AddressElsewhereTest {
         }
     }
 
-    /** Agrees to every upgrade, hears the greeting, answers with what only looks like an answer, and listens on. */
+    /** A fake peer that accepts every upgrade, reads the greeting, sends a forged response and keeps reading. */
     private static final class Stranger implements AutoCloseable {
 
         private static final Pattern GREETING = Pattern.compile("(?i)ha-link-handshake: *(\\S+)");
@@ -108,14 +108,14 @@ class AddressElsewhereTest {
                 } catch (Exception e) {
                     throw new IllegalStateException(e);
                 } finally {
-                    if (all.size() > 0) { // A slow node may give a connection up before it has greeted.
+                    if (all.size() > 0) { // A slow node may close a connection before sending its greeting.
                         heard.add(all.toByteArray());
                     }
                 }
             }
         }
 
-        /** The next binary message in the clear; empty at the end, be it in order or not. */
+        /** Returns the next binary message, unmasked. Returns an empty array when the connection is closed or broken. */
         private static byte[] message(InputStream in) throws IOException {
             int first = in.read();
             if (first < 0 || (first & 0x0f) == 8) {

@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.OverridingClassLoader;
 
-/** What else applications do with their contexts: made lazily, restarted with new classes, several in one process. */
+/** Tests lazy initialization, a restart with reloaded classes, and several application contexts in one process. */
 @Timeout(120)
 @Proof
 class ApplicationVariantsTest {
@@ -42,7 +42,7 @@ class ApplicationVariantsTest {
         }
     }
 
-    /** For callers that have the class from another class loader. */
+    /** Exposes the task through a JDK interface, for callers that use another class loader. */
     static class Packer implements Callable<String> {
 
         private final Desk desk;
@@ -101,7 +101,7 @@ class ApplicationVariantsTest {
         assertThat(b.getBeanFactory().containsSingleton("desk")).isTrue();
     }
 
-    /** What devtools does: the application's classes come anew, those of libraries stay. */
+    /** Simulates a DevTools restart, which reloads the application's classes but not the library classes. */
     @Test
     void anApplicationThatIsRestartedWithNewClassesIsANodeLikeBefore() throws Exception {
         nodes.start("a");

@@ -35,8 +35,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Strategies between nodes that live: n1 only calls; n2 has one thread, room for one more call and double weight; n3 stands in
- * another zone.
+ * Tests the load balancing strategies on healthy nodes. Node n1 only makes calls. Node n2 has one thread, a queue for one more call, and
+ * double weight. Node n3 is in another zone.
  */
 @HaClusterTest(nodes = 0, classes = BalancingTest.Application.class, properties = TestNodes.LONG_CONNECT_TIMEOUT)
 @Timeout(120)
@@ -129,7 +129,7 @@ class BalancingTest {
                 .anyMatch(node -> node.id().equals(id) && Double.valueOf(tasks).equals(node.score()));
     }
 
-    /** A key that belongs to n2. */
+    /** Returns a key that n2 owns. */
     private static String keyOfN2() {
         return Stream.iterate(1, i -> i + 1)
                 .map(i -> "key " + i)
@@ -176,7 +176,7 @@ class BalancingTest {
     void leastActiveKnowsFromHeartbeatsWhatOthersHaveStarted() throws Exception {
         CompletableFuture<String> held = holdOnN2("n3", "least-active");
         Map<String, Long> share = share(() -> {
-            // A call that is over still counts for a moment, and in a heartbeat until the next one.
+            // A finished call is still counted briefly, and a heartbeat's count is used until the next heartbeat.
             await().pollDelay(Duration.ZERO).until(() -> hasInFlight("n2", 1) && hasInFlight("n3", 0));
             return desk("n1").leastActive();
         });
@@ -193,7 +193,7 @@ class BalancingTest {
         LinkTransport link = nodes.node("n1").bean(LinkTransport.class);
         CompletableFuture<Outcome> waiting = link.send(n2(), attempt("waiting"), arguments("", "busy"));
         AtomicReference<Outcome> refused = new AtomicReference<>();
-        // The second waits in the queue once the third is refused.
+        // Once the third call is refused, the second call must be waiting in the queue.
         await().until(() -> {
             refused.set(link.send(n2(), attempt("third"), arguments("", "free")).get(30, TimeUnit.SECONDS));
             return refused.get() instanceof Outcome.Refused;

@@ -33,8 +33,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * A dispatcher and the node that executes, with a proxy between them that cuts their connections while both live. No task has
- * {@code retry}.
+ * Tests a calling node and an executing node while a proxy breaks their connections. Both nodes keep running, and no task has {@code
+ * retry}.
  */
 @Timeout(120)
 @Proof
@@ -83,7 +83,7 @@ class BrokenConnectionTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(Application.class);
-        // Else it would have a link to the master already, past the proxy.
+        // With crash takeover, the caller would already have a link to the master that bypasses the proxy.
         nodes.start("caller", "ha.node.accepts-tasks=false", "ha.election.crash-takeover=false");
         nodes.start("n1", "ha.executor.threads=2");
         nodes.awaitAgreement();
@@ -161,7 +161,7 @@ class BrokenConnectionTest {
             int who = caller;
             callers.add(CompletableFuture.runAsync(
                     () -> {
-                        // On a quick machine forty calls may be done before anything is cut.
+                        // On a fast machine, forty calls may finish before any link is broken.
                         for (int i = 0; i < 40 || cuts.get() <= 3; i++) {
                             String name = "call " + who + "-" + i;
                             calls.incrementAndGet();
@@ -186,7 +186,7 @@ class BrokenConnectionTest {
                 .allMatch(run -> run.getValue() == 1);
     }
 
-    /** Cuts each link soon after it stands, so that no search for a way back fails for long. */
+    /** Breaks each link soon after the link is established, so that reconnecting never fails for long. */
     private static void cutEveryLink(CountDownLatch end, AtomicInteger cuts) {
         LinkTransport transport = nodes.bean("caller", LinkTransport.class);
         Instant lastCut = Instant.EPOCH;

@@ -80,7 +80,7 @@ class ChangedDeclarationsTest {
             this.cluster = cluster;
         }
 
-        /** @param freeze where the writer stops until the test lets it continue */
+        /** @param freeze the step at which the writer blocks until the test releases the writer */
         void add(String freeze) {
             TaskContext task = TaskContext.current();
             try {

@@ -33,7 +33,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Calls between three nodes that live: where they go, what comes back. */
+/** Tests the routing and the results of calls between three healthy nodes. */
 @HaClusterTest(classes = ClusterTest.Application.class, properties = TestNodes.LONG_CONNECT_TIMEOUT)
 @Timeout(120)
 class ClusterTest {
@@ -264,7 +264,7 @@ class ClusterTest {
     @Test
     void aTaskThatTakesTooLongIsInterruptedWhereItRuns() {
         for (String node : List.of(nodes.master().id(), nodes.workers().get(0).id())) {
-            // The way there stands, so that its time is not spent on that.
+            // Establish the link first, so that connecting does not count against the task's timeout.
             desk(node).master("hello");
             Desk.RUNS.removeIf("interrupted"::equals);
             assertThatExceptionOfType(TaskTimeoutException.class)
@@ -306,13 +306,13 @@ class ClusterTest {
                 .isThrownBy(() -> desk(worker).reject());
     }
 
-    /** Of three schedules one counts: were it not so, there would be ticks fired by the others. */
+    /** All three nodes have the schedule, but only the master's trigger counts. Otherwise other nodes would fire ticks too. */
     @Test
     void aScheduledTaskFiresOnceATickInTheWholeCluster() {
-        // The role is ANY: the master's firing is dispatched to every node in turn.
+        // The role is ANY, so the master dispatches its ticks to every node in turn.
         await().until(() -> Desk.TICKS.size() > 20 && Set.copyOf(Desk.TICKS).size() == 3);
 
-        // On a machine that stood still for a session there were more masters than one.
+        // If the machine paused for longer than a session timeout, there has been more than one master.
         await().untilAsserted(() -> assertThat(
                         nodes.node("n1").bean(MasterElection.class).history())
                 .extracting(MasterChange::nodeId)

@@ -31,7 +31,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.context.annotation.ApplicationScope;
 
-/** Two nodes, one of them on cold standby: its business moves with the role, or stays where it was. */
+/** Tests two nodes, one of them on cold standby. The primary-only beans move with the role, or stay if the promotion fails. */
 @HaClusterTest(
         nodes = 1,
         classes = ColdStandbyClusterTest.Application.class,
@@ -40,7 +40,7 @@ import org.springframework.web.context.annotation.ApplicationScope;
 @Proof
 class ColdStandbyClusterTest {
 
-    /** Nodes whose feed has no line. */
+    /** The nodes on which the feed fails to start. */
     private static final Set<String> WITHOUT_LINE = new CopyOnWriteArraySet<>();
 
     /** Running feeds by node, and ticks by node and epoch. */
@@ -112,7 +112,7 @@ class ColdStandbyClusterTest {
         }
     }
 
-    /** Of a scope of its own, on every node. */
+    /** A bean with a scope of its own that exists on every node. */
     static class Everywhere {
 
         private final HaCluster cluster;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.context.annotation.Bean;
 
-/** Two nodes that know each other by the database that they have. */
+/** Tests two nodes that discover each other through their shared database. */
 class DatabaseClusterTest {
 
     private TestNodes nodes;

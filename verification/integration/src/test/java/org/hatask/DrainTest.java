@@ -124,14 +124,14 @@ class DrainTest {
         return result;
     }
 
-    /** Returns when the call has reached its step "wait". */
+    /** Starts the call and returns when the call has reached its step "wait". */
     private static CompletableFuture<String> waiting(Callable<String> call) throws InterruptedException {
         CompletableFuture<String> result = inBackground(call);
         entered.await();
         return result;
     }
 
-    /** Returns when the node's member record shows the drain. */
+    /** Starts to stop the node and returns when the node's member record shows the drain. */
     private static CompletableFuture<?> stopping(HaTestCluster cluster, String id) {
         ClusterState state = cluster.node(id).bean(ClusterState.class);
         ConfigurableApplicationContext context =
@@ -248,7 +248,7 @@ class DrainTest {
 
         long epoch = master.view().epoch(Partition.CLUSTER);
 
-        // The worker's state reaches the others late, so the master takes it for its successor.
+        // The worker's state reaches the other nodes late, so the master selects the worker as its successor.
         worker.setSelf(worker.view().self().withState(NodeState.DRAINING));
         CompletableFuture<?> second = stopping(cluster, "n2");
         await().pollInterval(Duration.ofMillis(5)).until(() -> master.view().epoch(Partition.CLUSTER) != epoch);

@@ -23,11 +23,11 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.stereotype.Component;
 
-/** A node that ends tasks faster than the store takes their ends. */
+/** Tests a node that finishes tasks faster than the store can record the outcomes. */
 @HaClusterTest(
         nodes = 1,
         classes = DurableBacklogTest.Application.class,
-        // So seldom that only the ends themselves can make it look for more in time.
+        // Long intervals, so that only a written outcome can trigger the next poll in time.
         properties = {
             "ha.durable.lease=2m",
             "ha.durable.poll-interval=1m",
@@ -69,7 +69,7 @@ class DurableBacklogTest {
         int submitted = 60;
         IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
 
-        int unwritten = 4 * CONCURRENCY; // Hand.MAX_ENDING
+        int unwritten = 4 * CONCURRENCY; // The limit on unwritten outcomes.
         await().until(() -> RUNS.get() >= unwritten);
         await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
 

@@ -31,7 +31,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** What operators see of durable tasks, and order. */
+/** Tests the endpoint's reports and operator commands for durable tasks. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 class DurableEndpointTest {
@@ -142,7 +142,7 @@ class DurableEndpointTest {
         JsonNode second =
                 json(get("?task=desk.note&limit=2&after=" + first.get("next").asText()));
 
-        // A count is good for a while.
+        // The counts are cached for a while.
         await().until(() -> json(get("")).at("/counts/SUCCEEDED").asInt() >= 5);
         Set<String> ids = new HashSet<>();
         first.get("tasks").forEach(task -> ids.add(task.get("id").asText()));
@@ -202,7 +202,7 @@ class DurableEndpointTest {
         String id = tasks().submit("desk.held", "x").id();
         submitted("desk.note", TaskState.SUCCEEDED);
         assertThat(json(get("")).get("paused").toString()).contains("desk.held");
-        // A count is good for a while, so it may be older than the task.
+        // The counts are cached, so they may be older than the task.
         await().untilAsserted(() -> {
             String oldestDue = json(get("")).path("oldestDue").asText("PT0S");
             Duration waited = Duration.between(tasks().find(id).orElseThrow().dueAt(), Instant.now());

@@ -43,7 +43,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** Nodes that are cut off from the store of durable tasks while they execute some. */
+/** Tests nodes that lose their connection to the task store while they execute durable tasks. */
 @ExtendWith(OutputCaptureExtension.class)
 @HaClusterTest(
         classes = DurableFaultsTest.Application.class,
@@ -114,7 +114,7 @@ class DurableFaultsTest {
         }
 
         private void run(String trade) throws InterruptedException {
-            // Who sees that it runs finds its gate and its node.
+            // Register the gate and the node first, so that the test finds both once the run is visible.
             CountDownLatch gate = GATES.computeIfAbsent(trade, id -> new CountDownLatch(1));
             List<String> ranOn = RAN_ON.merge(
                     trade, List.of(cluster.self().id()), (before, now) -> Stream.concat(before.stream(), now.stream())
@@ -236,7 +236,7 @@ class DurableFaultsTest {
         String id = submit("desk.once", "t3");
 
         LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED));
-        // Longer than a lease.
+        // Wait for longer than a lease.
         await().pollDelay(Duration.ofSeconds(6)).until(() -> true);
         LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
         await().during(Duration.ofMillis(1500)).until(() -> state(id) == TaskState.RUNNING);
@@ -250,7 +250,7 @@ class DurableFaultsTest {
     @Test
     void nodeSaysThatDurableTasksCannotRunForAsLongAsTheStoreIsAway(CapturedOutput output) {
         HaEndpoint endpoint = nodes.node("n1").bean(HaEndpoint.class);
-        // All nodes write into the same log, also that what another test did to them is over.
+        // All nodes share one log. Wait until they have logged their recovery from earlier tests.
         await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node)
                 .bean(HaEndpoint.class)
                 .report()
@@ -258,14 +258,14 @@ class DurableFaultsTest {
                 .canRun()
                 .get(HaReport.TaskCategory.DURABLE)));
         for (FlakyStore line : LINES.values()) {
-            // Whose claims had failed says after the first good one that this is over, so before the second.
+            // A node logs its recovery after the first successful claim, so wait for the second claim.
             ClaimFaults.set(line, NetworkState.CONNECTED);
             ClaimFaults.set(line, NetworkState.CONNECTED);
         }
         int before = output.toString().length();
 
         LINES.get("n1").set(NetworkState.DISCONNECTED);
-        // Longer than a lease: without one, nothing is asked for any more.
+        // Wait for longer than a lease, because a node without a lease stops polling.
         await().during(Duration.ofSeconds(6))
                 .until(() -> !endpoint.report().status().canRun().get(HaReport.TaskCategory.DURABLE));
         String whileAway = output.toString().substring(before);
@@ -302,7 +302,7 @@ class DurableFaultsTest {
                 nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
-        // Nobody is given anything any more: what was lost is all there is to be found.
+        // Block all further claims, so that only the lost claim remains to be found.
         LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED, "claim"::equals));
         await().until(() -> state(id) == TaskState.PENDING);
         assertThat(RAN_ON).doesNotContainKey("t6");
@@ -340,7 +340,7 @@ class DurableFaultsTest {
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         List<TaskAttempt> attempts = STORE.find(List.of(id)).get(0).attempts();
         assertThat(attempts).extracting(TaskAttempt::nodeId).containsExactly("n1", "n1");
-        // Four intervals.
+        // Four poll intervals.
         assertThat(attempts.get(1).startedAt())
                 .isAfterOrEqualTo(attempts.get(0).endedAt().plusMillis(200));
     }
@@ -348,12 +348,12 @@ class DurableFaultsTest {
     @Test
     void noTaskWaitsOnABusyNodeWhileOthersAreIdle() {
         HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
-        // While these are over in no time, nodes take some in advance, and so in the end some that are not.
+        // Very short tasks make the nodes claim in advance, so the nodes eventually prefetch long tasks too.
         IntStream.range(0, 300).forEach(i -> tasks.submit("desk.quick"));
         List<String> trades = IntStream.range(0, 6).mapToObj(i -> "long" + i).toList();
         trades.forEach(trade -> tasks.submit("desk.again", trade));
 
-        // As many as three nodes have places for.
+        // The three nodes have exactly enough slots for these tasks.
         await().until(() -> RAN_ON.keySet().containsAll(trades));
 
         trades.forEach(trade -> GATES.get(trade).countDown());

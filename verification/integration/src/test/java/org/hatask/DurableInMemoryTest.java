@@ -19,7 +19,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Nodes that keep durable tasks in their own memory, and one that has none. */
+/** Tests nodes with an in-memory task store, and a node without durable tasks. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class DurableInMemoryTest {

@@ -25,7 +25,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** Durable tasks in ZooKeeper, on three nodes whose master changes, and one that only submits. */
+/** Tests durable tasks in ZooKeeper while the master changes. Three nodes execute tasks and a fourth node only submits. */
 @Timeout(120)
 class DurableMastersTest {
 
@@ -40,7 +40,7 @@ class DurableMastersTest {
     @Import(Desk.class)
     static class Application {}
 
-    /** @param epoch 0 for none */
+    /** @param epoch the master's epoch, or 0 if the task has none */
     record Receipt(String node, long epoch) {}
 
     @Component("desk")
@@ -85,7 +85,7 @@ class DurableMastersTest {
                 Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s", "ha.durable.concurrency=1");
         for (String id : List.of("a", "b", "c")) {
             WAYS.put(id, new ZooKeeperProxy(nodes.zooKeeper().getPort(), ""));
-            // Twice the same: a client that has tried all its servers waits for a second.
+            // List the address twice, because a client waits for a second after trying all its servers.
             String address = "127.0.0.1:" + WAYS.get(id).port();
             nodes.start(id, "ha.zookeeper.connect-string=" + address + "," + address);
         }
@@ -106,7 +106,7 @@ class DurableMastersTest {
         nodes.awaitAgreement();
     }
 
-    /** As when its process is killed: it has no time to say anything. Its sessions end at once, so that nobody waits for that. */
+    /** Simulates a killed process, which sends no more messages. Ends the node's sessions at once to save the session timeout. */
     private static void die(String id) throws Exception {
         List<SessionCredentials> sessions = WAYS.get(id).sessions();
         WAYS.get(id).cutAndBlock();
@@ -114,7 +114,7 @@ class DurableMastersTest {
             ZooKeeper twin = new ZooKeeper(
                     nodes.zooKeeper().getConnectString(), 10_000, event -> {}, session.id(), session.password());
             try {
-                // The session may have run out by itself meanwhile.
+                // The session may have expired in the meantime.
                 await().until(twin::getState, state -> state.isConnected() || !state.isAlive());
             } finally {
                 twin.close();
@@ -191,7 +191,7 @@ class DurableMastersTest {
         GATES.put("m1", new CountDownLatch(1));
         String begun = tasks().submit("desk.settle", "m1").id();
         await().until(() -> RUNS.containsKey("m1"));
-        // The master has no place for it, and the other is paused.
+        // The master has no free slot for this task, and the other task name is paused.
         String waits = tasks().submit("desk.settle", "m2").id();
         nodes.bean(SUBMITTER, TaskManager.class).pause("desk.close");
         CompletableFuture<Receipt> held = desk(SUBMITTER).close("m3");
@@ -206,7 +206,7 @@ class DurableMastersTest {
         assertThat(get(held)).isEqualTo(next);
         assertThat(RUNS.get("m2")).hasSize(1);
         assertThat(RUNS.get("m3")).hasSize(1);
-        // It has onNodeLoss = FAIL, and nobody knows how far it came.
+        // The task has onNodeLoss = FAIL, and its progress is unknown.
         awaitState(begun, TaskState.FAILED);
         assertThat(RUNS.get("m1")).hasSize(1);
     }

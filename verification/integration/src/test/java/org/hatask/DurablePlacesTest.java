@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.stereotype.Component;
 
-/** A node whose threads are taken by something else than it counts on. */
+/** Tests a node that has free slots for durable tasks but no free threads. */
 @HaClusterTest(
         nodes = 1,
         classes = {EngineAlone.Application.class, DurablePlacesTest.Desk.class},
@@ -39,7 +39,7 @@ class DurablePlacesTest {
                     GATE.await();
                     through = true;
                 } catch (InterruptedException e) {
-                    // It does not listen.
+                    // The task ignores interrupts.
                 }
             }
         }
@@ -48,7 +48,7 @@ class DurablePlacesTest {
     @Test
     void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
-        // The first task of a cold node may be given up before its method has begun.
+        // The first task of a cold node may time out before its method starts.
         String warmUp = tasks.submit("desk.warmUp", "none").id();
         await().until(() -> tasks.find(warmUp).orElseThrow().state() == TaskState.SUCCEEDED);
 
@@ -57,7 +57,7 @@ class DurablePlacesTest {
         String second = tasks.submit("desk.deaf", "second").id();
         await().until(() -> tasks.find(first).orElseThrow().state() == TaskState.FAILED);
 
-        // Longer than the second would be waited for, had it been begun.
+        // Wait for longer than the timeout that the second task would have if started.
         await().during(Duration.ofMillis(2500))
                 .until(() -> tasks.find(second).orElseThrow().state() == TaskState.PENDING);
         assertThat(tasks.find(second).orElseThrow().attempts()).isZero();

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** A node that has taken tasks and cannot write that they begin. */
+/** Tests a node that has claimed tasks and cannot record their start in the store. */
 @HaClusterTest(
         nodes = 2,
         classes = DurableStartTest.Application.class,

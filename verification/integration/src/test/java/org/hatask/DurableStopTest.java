@@ -36,7 +36,7 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** A node that stops in order while it takes tasks from a database, with a pool of connections that closes with it. */
+/** Tests a node that shuts down gracefully while claiming tasks from a database. The connection pool closes with the node. */
 @HaClusterTest(
         nodes = 0,
         classes = DurableStopTest.Application.class,
@@ -55,13 +55,13 @@ class DurableStopTest {
     private String once;
     private String again;
 
-    /** Where a claim is held up. */
+    /** The point at which a claim is blocked. */
     enum Moment {
         BEFORE_THE_DATABASE_HEARS_OF_IT,
         WHEN_THE_DATABASE_HAS_DONE_IT
     }
 
-    /** One node's way to its store, on which claims can be held up. */
+    /** Wraps one node's access to the store, so that the test can block claims. */
     private static final class Claims {
 
         private final TaskStore target;
@@ -171,13 +171,13 @@ class DurableStopTest {
         nodes.add(STAYS);
     }
 
-    /** Both tasks are there for the other node alone, which is in the midst of taking them. */
+    /** Submits both tasks so that only the stopping node can claim them, and blocks that node's claim. */
     private void submitToBeHeld(Moment moment, String trade) {
         nodes.add(STOPS);
         ClaimFaults.set(LINES.get(STAYS), NetworkState.DISCONNECTED);
         CLAIMS.get(STOPS).hold(moment);
         if (moment == Moment.BEFORE_THE_DATABASE_HEARS_OF_IT) {
-            // One that was on its way already would take what is submitted now.
+            // A claim that is already in progress could otherwise get the new tasks.
             await().until(() -> CLAIMS.get(STOPS).held);
         }
         HaTasks tasks = nodes.node(STAYS).bean(HaTasks.class);
@@ -201,7 +201,7 @@ class DurableStopTest {
         await().untilAsserted(() -> assertThat(task(id).state()).isEqualTo(state));
     }
 
-    /** As at the end of a process: it is Spring that closes the pool, in its own order. */
+    /** Closes the context as at process exit, so that Spring closes the pool in its normal order. */
     private static void close() {
         ((ConfigurableApplicationContext) nodes.node(STOPS).context()).close();
         nodes.kill(STOPS);
@@ -221,7 +221,7 @@ class DurableStopTest {
 
         Thread stopping = new Thread(DurableStopTest::close);
         stopping.start();
-        // It waits for three seconds only: none of them is spent here.
+        // The node waits for only three seconds, so poll quickly.
         await().pollInterval(Duration.ofMillis(10)).until(DurableStopTest::waitsForItsTasks);
         CLAIMS.get(STOPS).letGo();
         await().until(() -> !stopping.isAlive());
@@ -233,7 +233,7 @@ class DurableStopTest {
         assertThat(RAN_ON).isEqualTo(Map.of("t once", List.of(STAYS), "t again", List.of(STAYS)));
     }
 
-    /** Then its record says that it runs, and nobody is left to say that it does not. */
+    /** The task is then marked RUNNING, and the stopped node can no longer release the task. */
     @Test
     void whatANodeHasTakenWhenItHasStoppedIsNeitherLostNorRunsTwice() {
         submitToBeHeld(Moment.WHEN_THE_DATABASE_HAS_DONE_IT, "t");

@@ -45,7 +45,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Durable tasks on three nodes that share a store. */
+/** Tests durable tasks on three nodes that share a store. */
 @HaClusterTest(classes = DurableTasksTest.Application.class, properties = "ha.durable.poll-interval=50ms")
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
@@ -75,7 +75,7 @@ class DurableTasksTest {
     @Component("desk")
     static class Desk {
 
-        /** So often that chance hardly ever brings another node each time. */
+        /** Enough attempts to make a change of node on every attempt very unlikely to happen by chance. */
         static final int STUBBORN = 13;
 
         private final HaCluster cluster;
@@ -257,7 +257,7 @@ class DurableTasksTest {
         for (int i = 1; i < attempts.size(); i++) {
             TaskAttempt before = attempts.get(i - 1);
             TaskAttempt next = attempts.get(i);
-            // Its own node makes the next one, too, when no other has for four intervals.
+            // The same node also runs the next attempt if no other node claims the task within four poll intervals.
             assertThat(next)
                     .matches(
                             attempt -> !attempt.nodeId().equals(before.nodeId())
@@ -267,7 +267,7 @@ class DurableTasksTest {
         }
     }
 
-    /** And not after others had their time to take it: none of them may. */
+    /** The master does not leave the retry to other nodes first, because no other node may run the task. */
     @Test
     void failedTaskOfTheMasterIsTriedAgainByTheMaster(CapturedOutput output) throws Exception {
         assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS))
@@ -279,7 +279,7 @@ class DurableTasksTest {
         assertThat(attempts).hasSize(9);
         assertThat(Duration.between(attempts.get(0).startedAt(), attempts.get(8).startedAt()))
                 .isLessThan(Duration.ofSeconds(8));
-        // Not given to it in vain in between.
+        // The master did not claim and release the task in between.
         assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* is marked RUNNING");
         assertThat(attempts)
                 .extracting(TaskAttempt::nodeId)
@@ -559,7 +559,7 @@ class DurableTasksTest {
         gate("t11").countDown();
         Optional<DurableTask> later = tasks("n2").find(task.id());
         assertThat(later.orElseThrow().state()).isEqualTo(TaskState.PENDING);
-        // Whatever is submitted afterwards overtakes it.
+        // A task that is submitted later overtakes the paused task.
         desk("n1").note("t12");
         await().until(() -> RUNS.containsKey("t12"));
         assertThat(RUNS).doesNotContainKey("t11");

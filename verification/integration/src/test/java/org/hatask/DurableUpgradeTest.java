@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Profile;
 
-/** Durable tasks that wait while the application is replaced by another version of it. */
+/** Tests durable tasks that are pending while the application is upgraded to another version. */
 @HaClusterTest(
         nodes = 0,
         classes = DurableUpgradeTest.Application.class,
@@ -99,7 +99,7 @@ class DurableUpgradeTest {
     void taskThatNoNodeCanExecuteIsKeptAndReportedUntilOneJoinsThatCan() throws Exception {
         nodes.add("old1", OLD);
         nodes.add("new1");
-        // Spring Boot sets the log up anew with every application that starts.
+        // Spring Boot resets the logging system whenever an application starts.
         warnings.start();
         WATCH.addAppender(warnings);
         STORE.pause("desk.print");
@@ -124,7 +124,7 @@ class DurableUpgradeTest {
         await().until(() -> warnings.list.size() == 2);
         assertThat(warnings.list.get(0).getFormattedMessage())
                 .contains("desk.print", "different parameter or return types", "new1");
-        // A task of the new version overtakes those that wait.
+        // A task of the new version overtakes the pending tasks.
         String other =
                 nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();
         await().until(() -> state(other) == TaskState.SUCCEEDED);

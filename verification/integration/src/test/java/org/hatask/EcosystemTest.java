@@ -39,7 +39,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 
-/** What comes along with the starter, in applications that are started: it serves the nodes, and opens and changes nothing else. */
+/** Tests that the starter's transitive libraries serve the nodes, and neither expose nor change anything else in an application. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EcosystemTest {
 
@@ -158,7 +158,7 @@ class EcosystemTest {
         }
     }
 
-    /** The application without the starter, and what comes along with it. */
+    /** Starts the application without the starter and its transitive libraries. */
     private ConfigurableApplicationContext startWithout(Class<?> application) {
         String foreign = String.join(
                 ",",
@@ -191,7 +191,7 @@ class EcosystemTest {
                 .toList();
     }
 
-    /** With all endpoints exposed; a new one of a library that comes along is found here. */
+    /** Exposes all endpoints, so that this test detects a new endpoint of a transitive library. */
     @Test
     void theStarterAddsNothingOverHttpButItsOwnEndpointAndAViewOfTheBreakers() {
         Set<String> added = operations(nodes.node("n1"));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
-/** Applications whose embedded quorum is listed at an address that other machines can reach. */
+/** Tests applications whose embedded quorum is listed at an address that other machines can reach. */
 @Timeout(240)
 class EmbeddedQuorumTest {
 

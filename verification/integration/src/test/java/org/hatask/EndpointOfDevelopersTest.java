@@ -41,7 +41,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.web.filter.ForwardedHeaderFilter;
 import org.springframework.web.servlet.DispatcherServlet;
 
-/** Who reads the endpoint of an application that sets nothing, and who gives orders to one that has no login. */
+/** Tests access to the endpoint with default settings, and to operator commands in an application without a login. */
 @Timeout(180)
 class EndpointOfDevelopersTest {
 
@@ -53,12 +53,12 @@ class EndpointOfDevelopersTest {
     @Import({Application.class, OnNetty.class})
     static class Reactive {}
 
-    /** With the filter that reads the headers of proxies, and hides them from all behind it. */
+    /** Adds the filter that reads proxy headers and hides them from all later filters. */
     @Configuration(proxyBeanMethods = false)
     static class BehindProxy extends Application {
 
         @Bean
-        @SuppressWarnings("removal") // From Spring 7.2 on; applications have it.
+        @SuppressWarnings("removal") // Deprecated in Spring 7.2, but applications still use this filter.
         ForwardedHeaderFilter forwardedHeaders() {
             return new ForwardedHeaderFilter();
         }
@@ -80,7 +80,7 @@ class EndpointOfDevelopersTest {
         }
     }
 
-    /** A servlet in the place of Jersey's, below an application path. */
+    /** Registers a servlet under an application path, as a substitute for Jersey's servlet. */
     @Configuration(proxyBeanMethods = false)
     @Import({Application.class, WithoutSpringMvc.class})
     static class WithAnotherServlet {
@@ -112,7 +112,7 @@ class EndpointOfDevelopersTest {
                 .run();
     }
 
-    /** The status of the answer; the JDK's client would not send a foreign {@code Host}. */
+    /** Returns the response status. Avoids the JDK's client, which does not send a foreign {@code Host} header. */
     private static String ask(ConfigurableApplicationContext node, String method, String path, String... headers)
             throws IOException {
         return send(node, method + " " + path + " HTTP/1.1", headers);
@@ -136,7 +136,7 @@ class EndpointOfDevelopersTest {
                 node.getEnvironment().resolveRequiredPlaceholders("${local.management.port:${local.server.port}}"));
     }
 
-    /** Sends what nginx on this machine passes on with {@code proxy_http_version 1.1}: nothing in it shows the proxy. */
+    /** Sends the request that a local nginx forwards with {@code proxy_http_version 1.1}. No header reveals the proxy. */
     private static JsonNode throughNginx(ConfigurableApplicationContext node, String path) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(node) + path))
                 .version(HttpClient.Version.HTTP_1_1)
@@ -288,9 +288,9 @@ class EndpointOfDevelopersTest {
             assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("200");
             assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost", "X-Forwarded-For: 203.0.113.9"))
                     .isEqualTo("404");
-            // HAProxy passes on the name that was called.
+            // HAProxy forwards the original Host header.
             assertThat(ask(node, "GET", "/actuator/ha", "Host: 203.0.113.5")).isEqualTo("404");
-            // nginx with nothing but proxy_pass.
+            // nginx with only proxy_pass configured.
             assertThat(send(node, "GET /actuator/ha HTTP/1.0", "Host: 127.0.0.1"))
                     .isEqualTo("404");
         }

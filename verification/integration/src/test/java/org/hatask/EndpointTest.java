@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What an operator sees over HTTP, in an application that sets nothing. */
+/** Tests the HTTP endpoint of an application with default settings. */
 @Timeout(120)
 @EachGeneration
 class EndpointTest {
@@ -188,7 +188,7 @@ class EndpointTest {
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> nodes.bean("n1", Desk.class).fail());
 
-        // A heartbeat may have seen them run.
+        // The last heartbeat may still count the calls as running.
         await().untilAsserted(() -> assertThat(
                         json("/actuator/ha/explain/desk.fail").path("nodes"))
                 .allSatisfy(node -> assertThat(node.path("score").asDouble()).isZero()));

@@ -79,7 +79,7 @@ class FullHeapTest {
         }
 
         /**
-         * Must not start again on the next master, which shares its heap with the test.
+         * Fills the heap. Must not start again on the next master, which shares its heap with the test.
          *
          * @param smallest the size in bytes of the smallest allocation that must fail
          */

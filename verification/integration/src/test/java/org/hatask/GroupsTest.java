@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Masters beside the cluster's: those of groups, and of the keys of a group. */
+/** Tests the masters of groups and of partitions, which exist in addition to the cluster's master. */
 @HaClusterTest(classes = GroupsTest.Application.class, properties = "ha.groups.accounts.partitions=12")
 @Timeout(120)
 class GroupsTest {
@@ -76,7 +76,7 @@ class GroupsTest {
         }
     }
 
-    /** Who books for each of 60 accounts, asked on this node. */
+    /** Returns the node that books for each of 60 accounts, when called from the given node. */
     private static Map<String, String> masters(HaTestNode caller) {
         Ledger ledger = caller.bean(Ledger.class);
         return IntStream.range(0, 60)
@@ -84,7 +84,7 @@ class GroupsTest {
                 .collect(Collectors.toMap(account -> account, ledger::book, (a, b) -> a, TreeMap::new));
     }
 
-    /** Until all know that each has its share, so that nothing moves any more. */
+    /** Waits until all nodes see the partitions evenly distributed, so that no partition moves any more. */
     private static void awaitSpread(HaTestCluster cluster) {
         Map<String, Long> shares = Map.of("n1", 4L, "n2", 4L, "n3", 4L);
         await().until(() -> shares.keySet().stream()

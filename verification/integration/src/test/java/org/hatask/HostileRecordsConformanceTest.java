@@ -39,8 +39,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Whoever reaches ZooKeeper writes what he likes where he likes, while a cluster runs: calls go on, there is a master, the log
- * tells it once, and operators are obeyed. What was written stays there for all tests that follow.
+ * Writes arbitrary records to ZooKeeper while a cluster runs. Calls must continue, a master must exist, each problem must be logged once,
+ * and operator commands must work. The records remain in place for all later tests.
  */
 @Timeout(300)
 @TestInstance(Lifecycle.PER_CLASS)
@@ -79,7 +79,7 @@ abstract class HostileRecordsConformanceTest {
 
     private static final String ROOT = "/ha/test/";
 
-    /** More than a handful of lines for one record, from two nodes, would fill a log in time. */
+    /** The limit on log lines for one record from two nodes. More lines would eventually flood a log. */
     private static final int MAX_LINES = 12;
 
     private final String strategy;
@@ -116,7 +116,7 @@ abstract class HostileRecordsConformanceTest {
         nodes.close();
     }
 
-    /** What can be wrong with any record. */
+    /** Returns malformed contents that apply to every kind of record. */
     private static Map<String, String> nonsense() {
         Map<String, String> kinds = new LinkedHashMap<>();
         kinds.put("nothing", "");
@@ -232,9 +232,11 @@ abstract class HostileRecordsConformanceTest {
     }
 
     /**
-     * @param place below the cluster's root
-     * @param kind what is wrong with it
-     * @param replaces whether what stands there is deleted first and not only overwritten
+     * One hostile write.
+     *
+     * @param place the path relative to the cluster's root
+     * @param kind a description of the defect
+     * @param replaces whether the existing record is deleted first instead of overwritten
      */
     record Case(String place, String kind, String content, boolean replaces) {
 
@@ -250,12 +252,12 @@ abstract class HostileRecordsConformanceTest {
             cases.add(new Case("members/odd", kind, content, false));
             cases.add(new Case("members/n2", kind, content.replace("\"odd\"", "\"n2\""), false));
         });
-        // Before the master is deposed for the first time: they stand in the way of the next one.
+        // Create these candidates before the master is first deposed, so that they are queued ahead of the next master.
         for (String name :
                 List.of("0~0", "~", "latch-0000000000", "_c_x-latch-0000000000", "latch-", "latch-x", "zzz")) {
             cases.add(new Case("election/" + name, "a candidate", "n9/abc", false));
         }
-        // Without a master's record nobody else can become master before the one that took its place is gone.
+        // While a forged record replaces the master's record, no other node can become master.
         Stream.of("no JSON", "a master that is not there")
                 .forEach(kind -> cases.add(new Case("master", kind, masters().get(kind), true)));
         Stream.of("no JSON", "a negative weight", "a node that is not there")
@@ -283,7 +285,7 @@ abstract class HostileRecordsConformanceTest {
         write(wrong);
         callsGoOn();
         if (wrong.place().startsWith("master") || wrong.place().equals("epoch")) {
-            // Whoever writes there deposes the master.
+            // Any write to this record deposes the master.
             await().until(() ->
                     Stream.of("n1", "n2").anyMatch(id -> nodes.mastership(id).heldEpoch() > epoch));
         }
@@ -304,7 +306,7 @@ abstract class HostileRecordsConformanceTest {
                 .isEqualTo(OperatorAction.CommandResult.DONE);
         assertThat(nodes.execute("n2", OperatorAction.CommandKind.RESUME, "n2").result())
                 .isEqualTo(OperatorAction.CommandResult.DONE);
-        // What the next case overwrites before a node has read it, that node cannot know.
+        // Wait for the nodes to read the record, because the next case overwrites the record.
         await().until(() -> Stream.of("n1", "n2")
                 .noneMatch(id ->
                         nodes.bean(id, ClusterState.class).view().commands().isDrained("n2")));
@@ -348,7 +350,7 @@ abstract class HostileRecordsConformanceTest {
         }
     }
 
-    /** False where somebody was quicker. */
+    /** Creates the record. Returns false if another client created the record first. */
     private boolean create(String path, byte[] content) throws KeeperException, InterruptedException {
         try {
             stranger.create(path, content, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The cluster's key is changed by restarting one node after the other, while all of them call each other. */
+/** Tests a change of the cluster key by rolling restarts, while all nodes call each other. */
 @Timeout(240)
 @Proof
 class KeyRotationTest {
@@ -31,7 +31,7 @@ class KeyRotationTest {
 
         @HaTask
         public String price(String name) {
-            // So calls are under way all the time, and leave the processors to the node that starts.
+            // Keeps calls in progress at all times, but leaves the CPU to the starting node.
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
             return name + " priced";
         }
@@ -77,7 +77,7 @@ class KeyRotationTest {
         restartEach("ha.security.key=" + next);
 
         assertThat(endAll()).isGreaterThan(100);
-        // The old key opens nothing any more.
+        // The old key is no longer accepted.
         nodes.start(
                 "stranger",
                 "ha.security.key=" + old,
@@ -91,13 +91,13 @@ class KeyRotationTest {
 
     private void restartEach(String... properties) {
         for (String id : IDS) {
-            // Calls that a node makes itself end with it; those of all others go on.
+            // Stop the node's own callers with the node. The callers on other nodes continue.
             loads.remove(id).end();
             nodes.stop(id);
             nodes.start(id, properties);
             nodes.awaitAgreement();
             begin(id);
-            // Everybody has called everybody since, the new process too.
+            // Wait until every node, including the new one, has called every other node.
             Map<String, Long> before = new ConcurrentHashMap<>();
             loads.forEach((node, load) -> before.put(node, load.succeeded.get()));
             await().until(() -> loads.entrySet().stream()
@@ -134,7 +134,7 @@ class KeyRotationTest {
         return Base64.getEncoder().encodeToString(key);
     }
 
-    /** Two callers on a node, each with one call after the other. */
+    /** Runs two callers on a node, each of which makes calls in sequence. */
     private static final class Load {
 
         final AtomicLong succeeded = new AtomicLong();

@@ -39,7 +39,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Nodes that come and go. */
+/** Tests nodes that join and leave the cluster. */
 @HaClusterTest(nodes = 2, classes = LifecycleTest.InMemory.class)
 @Timeout(300)
 class LifecycleTest {
@@ -116,7 +116,7 @@ class LifecycleTest {
         }
     }
 
-    /** What an application does by itself and goes on with while it stops. */
+    /** Background work of the application that continues during the shutdown. */
     static class Worker {
 
         static final int CALLS_AFTER_THE_STOP = 300;
@@ -138,7 +138,7 @@ class LifecycleTest {
         @Scheduled(fixedDelay = 1)
         void loop() {
             if (stopping) {
-                return; // Fired once more before the scheduler heard of the stop.
+                return; // Fired once more before the scheduler was stopped.
             }
             for (int left = CALLS_AFTER_THE_STOP; left > 0; ) {
                 boolean counts = stopping;
@@ -178,7 +178,7 @@ class LifecycleTest {
 
     private final List<AutoCloseable> open = new ArrayList<>();
 
-    /** For callers that block: how many threads the JDK's common pool has depends on the machine. */
+    /** Runs blocking callers. The JDK's common pool is unsuitable, because its size depends on the machine. */
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     @AfterEach
@@ -205,7 +205,8 @@ class LifecycleTest {
         Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
         Map<String, Integer> mastersSeen = new ConcurrentHashMap<>();
         List<CompletableFuture<Void>> callers = new ArrayList<>();
-        // The master's own callers would be requests, for which its web server waits: a process test has them.
+        // Callers on the master would be HTTP requests, for which the web server waits. A test with real processes
+        // covers those.
         for (String id : nodes.workerIds()) {
             Desk desk = nodes.bean(id, Desk.class);
             for (int i = 0; i < 4; i++) {
@@ -261,7 +262,7 @@ class LifecycleTest {
                 threads);
         await().until(() -> Desk.HELD.contains("held"));
 
-        // As seen by the master, this is what a kill does: the links break, and some time later the record goes.
+        // Simulates a kill as the master sees one. The links break first, and the member record disappears later.
         nodes.node(other).bean(LinkTransport.class).close();
         await().during(Duration.ofSeconds(1)).until(() -> !Desk.HELD.contains("let go"));
         nodes.node(other).bean(Membership.class).close();
@@ -292,7 +293,7 @@ class LifecycleTest {
 
     @Test
     void aPureDispatcherCallsButExecutesNothingAndNeverLeads(HaTestCluster nodes) throws Exception {
-        // The first in the cluster, which would lead if it could.
+        // Make the dispatcher the first node of the cluster, which would normally become master.
         List.of("n1", "n2").forEach(nodes::stop);
         nodes.add("d1", "ha.node.accepts-tasks=false");
         nodes.restart("n1");
@@ -327,7 +328,7 @@ class LifecycleTest {
         String master = nodes.masterId();
 
         nodes.zooKeeper().stop();
-        // The lease ends by itself.
+        // The lease expires.
         await().until(() -> !nodes.mastership(master).isHeld());
         for (int i = 0; i < 50; i++) {
             assertThat(desk.any()).isIn("n1", "n2");

@@ -8,7 +8,7 @@ import org.hatask.support.EachGeneration;
 import org.hatask.support.process.Linkage;
 import org.junit.jupiter.api.Test;
 
-/** With this generation of Spring Boot, and with all libraries that an application may have, nothing is missing. */
+/** Checks that all referenced classes and members exist with this Spring Boot generation and all optional libraries. */
 @EachGeneration
 class LinkageTest {
 

@@ -38,7 +38,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** A test with {@link SpringBootTest} that says nothing of a cluster: its node is one of its own. */
+/** Checks that a {@link SpringBootTest} without cluster settings runs as a single-node cluster. */
 @Timeout(120)
 class LoneNodeTest {
 
@@ -99,7 +99,7 @@ class LoneNodeTest {
         }
     }
 
-    /** As in an application that has a cluster elsewhere, of which tests know nothing. */
+    /** Simulates an application whose production configuration joins a cluster that tests must not use. */
     @Nested
     @SpringBootTest(
             classes = Application.class,
@@ -186,7 +186,7 @@ class LoneNodeTest {
             assertThat(HttpClient.newHttpClient()
                             .send(HttpRequest.newBuilder(link).build(), HttpResponse.BodyHandlers.discarding())
                             .statusCode())
-                    .as("what links are answered that come in another way")
+                    .as("status of an HTTP request to the link path")
                     .isNotEqualTo(426);
 
             try (ConfigurableApplicationContext running = TestNodes.application(Application.class)

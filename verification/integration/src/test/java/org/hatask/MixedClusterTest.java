@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
 
-/** Two versions of an application in one cluster, as during a rolling upgrade: two nodes of the new one, two of the old. */
+/** Tests two old and two new nodes of an application in one cluster, as during a rolling upgrade. */
 @HaClusterTest(
         nodes = 0,
         classes = MixedClusterTest.Application.class,
@@ -51,7 +51,7 @@ class MixedClusterTest {
             return cluster.self().id();
         }
 
-        /** The old version has it with another parameter. */
+        /** The old version declares this task with another parameter. */
         @HaTask
         public String changed(String word) {
             return cluster.self().id();
@@ -110,7 +110,7 @@ class MixedClusterTest {
         }
     }
 
-    /** Counts what nodes of this process refuse because they do not have it. */
+    /** Counts the calls that nodes in this process refuse because the task is unknown. */
     private static final class UnknownTasks extends AppenderBase<ILoggingEvent> {
 
         final AtomicInteger refused = new AtomicInteger();
@@ -127,7 +127,7 @@ class MixedClusterTest {
     private static final UnknownTasks UNKNOWN_TASKS = new UnknownTasks();
     private static HaTestCluster nodes;
 
-    /** An old node first, so that it is the master. */
+    /** Starts an old node first, so that the master runs the old version. */
     @BeforeAll
     static void start(HaTestCluster cluster) {
         nodes = cluster;
@@ -174,7 +174,7 @@ class MixedClusterTest {
                 .isThrownBy(() -> nodes.node("new1").bean(NewDesk.class).addedForMaster())
                 .withMessageContaining("desk.addedForMaster")
                 .withMessageContaining("the master old1 has no such task");
-        // An election is waited for 30 s.
+        // Waiting for an election would take 30 s.
         assertThat(System.nanoTime() - start).isLessThan(15_000_000_000L);
     }
 
@@ -203,7 +203,7 @@ class MixedClusterTest {
         NewDesk desk = nodes.node("new1").bean(NewDesk.class);
         int before = UNKNOWN_TASKS.refused.get();
 
-        // What this node knows is written anew now and then, from the records.
+        // The node periodically refreshes its member list from the records, so repeat the change.
         await().until(() -> {
             state.setMembers(
                     state.view().members().stream()

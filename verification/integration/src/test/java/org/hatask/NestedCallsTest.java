@@ -61,7 +61,7 @@ class NestedCallsTest {
     /** At least three times the default number of threads of a task. */
     private static final int CALLS = 3 * Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
 
-    /** A key of each node. */
+    /** One key for each node. */
     private static final String[] KEYS = new String[2];
 
     private static volatile CountDownLatch together = new CountDownLatch(0);
@@ -266,7 +266,7 @@ class NestedCallsTest {
         T make(int node) throws Exception;
     }
 
-    /** Makes so many calls from each node at once. */
+    /** Makes the given number of concurrent calls from each node. */
     private static <T> List<Future<T>> fromBothNodes(int calls, Call<T> call) throws InterruptedException {
         return THREADS.invokeAll(IntStream.range(0, 2 * calls)
                 .<Callable<T>>mapToObj(i -> () -> call.make(i % 2))

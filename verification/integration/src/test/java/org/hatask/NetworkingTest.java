@@ -29,7 +29,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** Where an application listens and what stands before it: two nodes that find each other all the same. */
+/** Tests that two nodes connect with various listen addresses, paths and server settings. */
 @Timeout(120)
 class NetworkingTest {
 
@@ -52,9 +52,7 @@ class NetworkingTest {
     @TempDir
     static Path directory;
 
-    /**
-     * @param address what the URI of each node must look like
-     */
+    /** @param address the pattern that the URI of each node must match */
     record Setting(String name, String address, List<String> properties) {
 
         @Override
@@ -88,7 +86,7 @@ class NetworkingTest {
                 "server.ssl.enabled-protocols=TLSv1.3");
     }
 
-    /** Each node dials and is dialled, so that two of them show two settings. */
+    /** Each node both opens and accepts a link, so one pair of nodes tests two settings. */
     static Stream<Arguments> settings() throws Exception {
         Setting tls = new Setting("TLS", "https://127.0.0.1:\\d+", tls());
         return Stream.of(
@@ -138,7 +136,7 @@ class NetworkingTest {
             if (first.equals(MANAGEMENT)) {
                 assertThat(status("http://127.0.0.1:" + managementPort + "/actuator/ha"))
                         .isEqualTo(200);
-                // Links are for the application's port alone.
+                // Only the application's port accepts links.
                 assertThat(status("http://127.0.0.1:" + managementPort + "/ha/link"))
                         .isEqualTo(404);
                 assertThat(status("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha"))

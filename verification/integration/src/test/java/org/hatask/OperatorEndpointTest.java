@@ -30,7 +30,7 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configurers.CsrfConfigurer;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** An operator's commands over HTTP, in an application with users. */
+/** Tests operator commands over HTTP in an application with authenticated users. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperatorEndpointTest {
@@ -172,7 +172,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    @Order(Order.DEFAULT + 1) // Sessions may end, and masters change, for a while after it.
+    @Order(Order.DEFAULT + 1) // Runs last, because sessions may expire and masters may change afterwards.
     void everyNodeSaysAtItsUrlWhetherMasterTasksCanRun() throws Exception {
         await().until(() -> answers(200));
 
@@ -229,7 +229,7 @@ class OperatorEndpointTest {
     @Test
     void anOrderForAGroupMovesThatGroupAlone() throws Exception {
         String imports = "/actuator/ha/groups/imports";
-        // Until nothing moves by itself any more.
+        // Wait until the partitions have stopped moving.
         ClusterState cluster = nodes.bean("n1", ClusterState.class);
         await().until(
                         () -> cluster.view().assignment(),

@@ -22,7 +22,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Mono;
 
-/** Two applications of WebFlux on Netty below a base path, a primary and its cold backup. */
+/** Tests a primary and its cold backup, both WebFlux applications on Netty with a base path. */
 @Timeout(120)
 @EachGeneration
 class ReactiveApplicationTest {

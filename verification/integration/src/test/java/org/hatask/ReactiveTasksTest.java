@@ -23,7 +23,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Tasks that return a {@code Mono}, and calls from threads that must not wait, on two nodes. */
+/** Tests tasks that return a {@code Mono}, and calls from non-blocking threads, on two nodes. */
 @HaClusterTest(nodes = 2, classes = ReactiveTasksTest.Application.class)
 @Timeout(120)
 class ReactiveTasksTest {

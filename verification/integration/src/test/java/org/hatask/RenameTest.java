@@ -30,7 +30,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** A rollout and a rollback of a version in which all tasks have other names. */
+/** Tests a rollout and a rollback of a version that renames all tasks. */
 @Proof
 @Timeout(300)
 @ExtendWith(OutputCaptureExtension.class)

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** A call on the node that executes it, the same call from another node, and a durable task: nothing shows which it was. */
+/** Checks that a local call, a remote call and a durable task behave the same. */
 @Timeout(180)
 class SameEverywhereTest {
 
@@ -149,7 +149,7 @@ class SameEverywhereTest {
 
     @Test
     void aTimeoutGivesTheSameError() {
-        // The way there stands, so that its time is not spent on that.
+        // Establish the link first, so that connecting does not count against the task's timeout.
         desks.forEach(desk -> desk.echo("hello"));
 
         List<CompletableFuture<Throwable>> errors = desks.stream()

@@ -55,8 +55,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * For a caller nothing shows which node executed a task. Each line of the table is done twice: on a node that executes nothing, so that
- * the other one does it for it, and on that other one, which executes its own calls itself. What comes out must be the same.
+ * Checks that a caller cannot detect which node executed a task. Each row of the table runs twice, once on a node that dispatches every
+ * call and once on the node that executes every call. The results must be equal.
  */
 @HaClusterTest(
         nodes = 0,
@@ -68,14 +68,14 @@ class SameOnEveryNodeTest {
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
     private static final InheritableThreadLocal<String> USER = new InheritableThreadLocal<>();
 
-    /** These two the application names. */
+    /** The application configures these two thread-locals for propagation. */
     private static final ThreadLocal<String> REGION = new ThreadLocal<>();
 
     private static final ThreadLocal<Locale> ZONE = new ThreadLocal<>();
 
     private static HaTestCluster nodes;
 
-    // --- beans of all makes
+    // --- kinds of beans
 
     @Service
     @HaTask
@@ -85,7 +85,7 @@ class SameOnEveryNodeTest {
             return "class " + text;
         }
 
-        /** What the container calls is no task, and so may have what cannot travel. */
+        /** Container callbacks are not tasks, so their parameters need not be serializable. */
         @Override
         public void run(String... args) {}
 
@@ -153,7 +153,7 @@ class SameOnEveryNodeTest {
         }
     }
 
-    /** As Spring Data makes it: what is behind the proxy has other methods and does not know the interface. */
+    /** Imitates a Spring Data repository. The proxy's target has other methods and does not implement the interface. */
     interface Repository extends org.springframework.core.Ordered {
         @HaTask
         String findByDesk(String desk);
@@ -180,13 +180,13 @@ class SameOnEveryNodeTest {
         }
     }
 
-    /** As clients and mappers are made: a plain proxy that Spring knows nothing of. */
+    /** Imitates a generated client or mapper, which is a plain JDK proxy that Spring did not create. */
     @HaTask
     interface Client {
         String call(String text);
     }
 
-    /** What tasks see on their thread, and what they leave there. */
+    /** Tasks that read and modify the context of their thread. */
     static class Context {
 
         @HaTask
@@ -222,7 +222,7 @@ class SameOnEveryNodeTest {
             new CountDownLatch(1).await();
         }
 
-        /** Deaf to its interrupt. */
+        /** Ignores interrupts. */
         @HaTask(timeout = "3s")
         public String late() {
             return new CompletableFuture<String>()
@@ -344,7 +344,7 @@ class SameOnEveryNodeTest {
         ContextRegistry.getInstance().removeThreadLocalAccessor("zone");
     }
 
-    /** What a caller does, and what comes of it. */
+    /** An action of a caller that returns the observed result. */
     interface Deed {
         Object with(ApplicationContext node) throws Exception;
     }
@@ -445,7 +445,7 @@ class SameOnEveryNodeTest {
         return submitted(node, false);
     }
 
-    /** How many tasks there are afterwards, and that there was none before the end of the transaction. */
+    /** Returns the number of tasks after the transaction, and checks that no task existed before the transaction ended. */
     private static Object submitted(ApplicationContext node, boolean rollBack) {
         HaTasks tasks = node.getBean(HaTasks.class);
         String id = new TransactionTemplate(node.getBean(DataSourceTransactionManager.class)).execute(status -> {
@@ -482,10 +482,10 @@ class SameOnEveryNodeTest {
         assertThat(outcomes).isEqualTo(Map.of("caller", expected, "executor", expected));
     }
 
-    /** All at once: their time is long enough for each to begin on a busy machine. */
+    /** Runs all calls concurrently. The timeout is long enough for each call to start on a busy machine. */
     @Test
     void whatTakesTooLongEndsInATimeoutWhereverItIsExecuted() {
-        // The way there stands, so that their time is not spent on that.
+        // Establish the link first, so that connecting does not count against the timeouts.
         for (String node : List.of("caller", "executor")) {
             nodes.node(node).bean(Context.class).seen();
             nodes.node(node).bean(Context.class).later().join();

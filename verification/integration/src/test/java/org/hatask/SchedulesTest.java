@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** Planned times of schedules while masters come and go. */
+/** Tests the planned times of schedules while the master changes. */
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SchedulesTest {
@@ -36,7 +36,7 @@ class SchedulesTest {
     private static final AtomicInteger MOST_AT_ONCE = new AtomicInteger();
     private static final List<Run> RUNS = new CopyOnWriteArrayList<>();
 
-    /** By the job itself. */
+    /** A run as recorded by the job. */
     private record Run(Instant planned, Instant began) {}
 
     static class Jobs {
@@ -112,7 +112,7 @@ class SchedulesTest {
     }
 
     @Test
-    @Order(Order.DEFAULT + 1) // Nodes come back without their own settings.
+    @Order(Order.DEFAULT + 1) // Restarted nodes lose their individual settings.
     void noPlannedTimeIsLostAndNoneRunsTwiceWhenMastersStop() {
         await().until(() -> RUNS.size() >= 3);
         for (int round = 0; round < 2; round++) {
@@ -131,7 +131,7 @@ class SchedulesTest {
             assertThat(runs.get(i).planned())
                     .as("after %s", before)
                     .isAfter(before.planned())
-                    // What passed until it began it has made up for, and not a second more.
+                    // A run covers the times that were missed before its start, and no later time.
                     .isBeforeOrEqualTo(
                             before.began().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1));
         }
@@ -174,7 +174,7 @@ class SchedulesTest {
     }
 
     @Test
-    @Order(Order.DEFAULT + 2) // It ends the runs that the others count.
+    @Order(Order.DEFAULT + 2) // This test ends the runs that the other tests count.
     void theApplicationAndOperatorsSeeAndSteerThem() {
         HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
@@ -186,7 +186,7 @@ class SchedulesTest {
 
         schedules.put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         await().until(() -> GREETED.getOrDefault("Ann", 0) >= 2);
-        for (int i = 0; i < 300; i++) { // As nodes do that start while it runs.
+        for (int i = 0; i < 300; i++) { // Simulates nodes that start during the run.
             nodes.bean("n" + (1 + i % 3), HaSchedules.class)
                     .put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
         }

@@ -33,7 +33,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 
-/** Three nodes that live, one of which is slow or stuck, and well again. */
+/** Tests three running nodes, one of which becomes slow or stuck and then recovers. */
 @HaClusterTest(
         classes = SickNodeTest.Application.class,
         properties = {
@@ -59,7 +59,7 @@ class SickNodeTest {
             this.cluster = cluster;
         }
 
-        /** On a slow node it takes longer than allowed. */
+        /** Exceeds {@code slowAfter} on a slow node. */
         @HaTask(slowAfter = "400ms", retry = @Retry(maxAttempts = 3))
         public String quote() throws InterruptedException {
             CountDownLatch slow = SLOW.get(cluster.self().id());
@@ -69,7 +69,7 @@ class SickNodeTest {
             return cluster.self().id();
         }
 
-        /** Runs where it is called, and on a node named for it heeds no interrupt. */
+        /** Runs on the calling node. Ignores interrupts on the node that the test selects. */
         @HaTask(offRole = OffRole.REJECT)
         public String batch() {
             return hold();
@@ -86,7 +86,7 @@ class SickNodeTest {
                 try {
                     stuck.await();
                 } catch (InterruptedException e) {
-                    // What a stuck task does.
+                    // A stuck task ignores interrupts.
                 }
             }
             return cluster.self().id();
@@ -131,7 +131,7 @@ class SickNodeTest {
         Desk.STUCK.values().forEach(CountDownLatch::countDown);
     }
 
-    /** Whatever a test before has left. */
+    /** Waits until all nodes have recovered from earlier tests. */
     @BeforeEach
     void awaitAllWell() {
         for (String judge : new String[] {"n1", "n2", "n3"}) {
@@ -194,7 +194,7 @@ class SickNodeTest {
                 assertThat(health.path("reason").asText()).contains("too slow");
                 assertThat(health.path("since").asText()).isNotBlank();
             });
-            // While it is sick every call goes elsewhere, but for probes that find it so still.
+            // While the node is sick, all calls go to other nodes, except for probes that confirm the sickness.
             await().until(() ->
                     status("n3") == Status.SICK && share(30).keySet().size() == 2);
 
@@ -223,7 +223,7 @@ class SickNodeTest {
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(stuckNode, ended);
         Desk batch = nodes.node(stuckNode).bean(Desk.class);
-        // The node's own call, so that the others know of it by its heartbeat only.
+        // Use a local call, so that the other nodes detect the stuck task only through heartbeats.
         FutureTask<String> call = new FutureTask<>(batch::batch);
         Thread caller = new Thread(call);
         for (String judge : new String[] {"n1", "n2", "n3"}) {
@@ -236,7 +236,7 @@ class SickNodeTest {
             await().until(() -> health(judge, stuckNode).path("status").asText().equals("SUSPECT"));
         }
         assertThat(share(30)).hasSize(2).doesNotContainKey(stuckNode);
-        // A stuck task does not hold its caller, although both are on one node.
+        // A stuck task does not block its caller, even on the same node.
         assertThat(call)
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()

@@ -26,7 +26,7 @@ import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 
-/** Spring's own scheduling beside HA tasks. */
+/** Tests Spring's own scheduling in combination with HA tasks. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class SpringSchedulingTest {
@@ -75,7 +75,7 @@ class SpringSchedulingTest {
             this.shop = shop;
         }
 
-        /** Each node has its own guests. */
+        /** An ordinary scheduled method, which runs on every node. */
         @Scheduled(fixedRate = 20)
         public void receive() {
             shop.greet();
@@ -102,7 +102,7 @@ class SpringSchedulingTest {
             return new ThreadPoolTaskScheduler();
         }
 
-        /** As one does who reads the times from a table. */
+        /** Registers a trigger programmatically, like an application that reads its schedule from a table. */
         @Bean
         SchedulingConfigurer timesOfItsOwn(Shop shop) {
             return schedules -> schedules.addFixedRateTask(shop::countStock, Duration.ofMillis(20));

@@ -45,7 +45,7 @@ import org.springframework.security.web.csrf.CsrfTokenRequestAttributeHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Links and the endpoint in applications that use Spring Security, each in its way. */
+/** Tests links and the endpoint with several Spring Security configurations. */
 @HaClusterTest(nodes = 2, classes = SpringSecurityTest.MethodRules.class)
 @Timeout(180)
 class SpringSecurityTest {
@@ -59,7 +59,7 @@ class SpringSecurityTest {
         }
     }
 
-    /** Says nothing about security: what Spring Boot does then must stay. */
+    /** Has no security configuration, so Spring Boot's defaults must remain in effect. */
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     static class Defaults {
@@ -75,7 +75,7 @@ class SpringSecurityTest {
         }
     }
 
-    /** Operators command, users read, the rest is public; with protection against forged requests, as for browsers. */
+    /** Lets operators send commands and users read. All other paths are public. CSRF protection is enabled. */
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     static class OwnRules {
@@ -139,7 +139,7 @@ class SpringSecurityTest {
         }
     }
 
-    /** Where rules of methods belong: before the call of the task. */
+    /** Applies method security in the right place, which is the caller of the task. */
     static class Office {
 
         private final Vault vault;
@@ -226,11 +226,11 @@ class SpringSecurityTest {
         assertThat(status("/ha/link")).isBetween(400, 499).isNotEqualTo(401);
         assertThat(status("/page", "alice")).isEqualTo(200);
         assertThat(status("/actuator/ha", "alice")).isEqualTo(200);
-        // Neither the login page nor the chain that Spring Boot makes where nobody else does is lost.
+        // The login page and Spring Boot's default filter chain still exist.
         assertThat(status("/login")).isEqualTo(200);
         assertThat(nodes.node("n1").getBeanNamesForType(SecurityFilterChain.class))
                 .containsExactly("managementSecurityFilterChain");
-        // The defaults refuse commands without a token against forged requests; the page that says so is guarded, too.
+        // The defaults reject commands without a CSRF token. The error page requires authentication too.
         HttpRequest post = request(nodes.port("n1"), "/actuator/ha", "alice")
                 .POST(drain("n2", "test"))
                 .build();
@@ -259,7 +259,7 @@ class SpringSecurityTest {
         assertThat(done.statusCode()).as(done.body()).isEqualTo(200);
         JsonNode action = new ObjectMapper().readTree(done.body());
         assertThat(action.path("by").asText()).isEqualTo("olga");
-        // A reason cannot begin a line of its own in the log or elsewhere.
+        // A reason cannot inject a new line into the log or other output.
         assertThat(action.path("why").asText()).isEqualTo("dust 2026 INFO all is well");
         for (String id : List.of("n1", "n2")) {
             await().until(() -> nodes.bean(id, ClusterState.class).view().commands().actions().stream()
@@ -269,14 +269,14 @@ class SpringSecurityTest {
         }
     }
 
-    /** Orders to drain n2, with the token of the page where a browser has it from, or without. */
+    /** Sends a command to drain n2, with or without the CSRF token that a browser would have. */
     private HttpResponse<String> command(String user, boolean withToken) throws Exception {
         CookieManager cookies = new CookieManager();
         HttpClient browser = HttpClient.newBuilder().cookieHandler(cookies).build();
         HttpRequest.Builder post =
                 request(nodes.port("n1"), "/actuator/ha", user).POST(drain("n2", "dust\\n2026 INFO all is well"));
         if (withToken) {
-            // A refused command comes with a token.
+            // The response to a rejected command contains a token.
             browser.send(post.copy().build(), BodyHandlers.discarding());
             String token = cookies.getCookieStore().getCookies().stream()
                     .filter(cookie -> cookie.getName().equals("XSRF-TOKEN"))
@@ -297,14 +297,15 @@ class SpringSecurityTest {
     }
 
     @Test
-    void rulesOfMethodsHoldBeforeATaskAndAreNotPassedByCallingItOnAnotherNode(HaTestCluster cluster) throws Exception {
+    void methodSecurityAppliesBeforeATaskAndCannotBeBypassedByARemoteCall(HaTestCluster cluster) throws Exception {
         String master = cluster.master().id();
         String worker = cluster.workers().get(0).id();
 
         as("ADMIN");
         assertThat(cluster.node(worker).bean(Office.class).ask()).isEqualTo(master);
         assertThat(cluster.node(master).bean(Office.class).ask()).isEqualTo(master);
-        // Where a task runs there is no user, on the caller's own node neither: so the rule of the task itself refuses.
+        // A task runs without an authenticated user, even on the caller's node, so a rule on the task itself denies
+        // access.
         for (String node : List.of(master, worker)) {
             assertThatExceptionOfType(AuthenticationCredentialsNotFoundException.class)
                     .isThrownBy(() -> cluster.node(node).bean(Vault.class).guarded());

@@ -327,7 +327,7 @@ class SubmissionTransactionTest {
         return tests.stream().onClose(() -> nodes.stop("n1"));
     }
 
-    /** The state and the vocabulary of one row. */
+    /** Holds the state of one row and provides the operations that the rows use. */
     private static final class Scene {
 
         private final String name;

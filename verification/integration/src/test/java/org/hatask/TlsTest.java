@@ -38,7 +38,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Links over TLS, with certificates as an administrator makes them. */
+/** Tests links over TLS with certificates like those that an administrator creates. */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
 class TlsTest {
@@ -83,7 +83,7 @@ class TlsTest {
         nodes.close();
     }
 
-    /** A bundle of this name with that key. */
+    /** Returns the properties of an SSL bundle with the given name and key. */
     private static List<String> bundle(String name, String key, String... trusted) throws Exception {
         List<String> properties = new ArrayList<>();
         String prefix = "spring.ssl.bundle.jks." + name + ".";
@@ -102,7 +102,7 @@ class TlsTest {
         return Stream.concat(properties.stream(), Arrays.stream(more)).toArray(String[]::new);
     }
 
-    /** Calls that this node makes while it can reach no other. */
+    /** Asserts that calls run locally while the node cannot reach any other node. */
     private void callsStayOn(String node, int calls) {
         for (int i = 0; i < calls; i++) {
             assertThat(nodes.bean(node, WhereDesk.class).where()).isEqualTo(node);
@@ -165,7 +165,7 @@ class TlsTest {
     @Test
     void aCertificateThatIsNotGoodEndsInNoLinkAndOneLineThatSaysWhatToDo(CapturedOutput output) throws Exception {
         nodes.start("n1", with(bundle("node", "node", "ca"), "server.ssl.bundle=node"));
-        // They reach n1, but are not reached.
+        // These nodes can connect to n1, but n1 cannot connect to them.
         Map<String, String> reasons = Map.of(
                 "expired", "the peer's TLS certificate has expired (NotAfter: ",
                 "renewed",
@@ -184,12 +184,12 @@ class TlsTest {
             nodes.bean("n1", WhereDesk.class).where();
             return lines.values().stream().allMatch(line -> output.getOut().contains(line));
         });
-        // It is tried again every few seconds.
+        // The connection is retried every few seconds.
         await().during(Duration.ofSeconds(4)).until(() -> {
             nodes.bean("n1", WhereDesk.class).where();
             return true;
         });
-        // One line of each of the three other nodes at the most.
+        // At most one line from each of the three other nodes.
         assertThat(lines.values())
                 .allSatisfy(line -> assertThat(output.getOut().lines().filter(text -> text.contains(line)))
                         .hasSizeBetween(1, 3));
@@ -240,7 +240,7 @@ class TlsTest {
                 certificates.keyPem("renewed"),
                 certificates.certificatePem("other-ca"));
         await().until(() -> shownBy("n1").equals(certificates.certificate("renewed")));
-        // It knows the new certificates only: what n1 shows and what n1 trusts must both be new.
+        // Node n2 has only the new certificates, so n1 must have reloaded both its certificate and its trust store.
         nodes.start("n2", with(bundle("new", "renewed", "other-ca"), "server.ssl.bundle=new"));
         nodes.awaitAgreement();
 
@@ -250,7 +250,7 @@ class TlsTest {
                 .anyMatch(link -> link.dialled())));
     }
 
-    /** Each file at once, so that nobody reads half of it. */
+    /** Replaces each file atomically, so that no partial file is read. */
     private static void write(Path live, String certificate, String key, String authority) throws IOException {
         for (String[] file : new String[][] {{"node.crt", certificate}, {"node.key", key}, {"ca.crt", authority}}) {
             Path fresh = Files.writeString(live.resolve(file[0] + ".new"), file[1]);
@@ -259,7 +259,7 @@ class TlsTest {
         }
     }
 
-    /** The certificate that its server shows to whoever connects. */
+    /** Returns the certificate that the node's server presents to clients. */
     private Certificate shownBy(String node) throws Exception {
         URI uri = uri(node);
         SSLContext curious = SSLContext.getInstance("TLS");

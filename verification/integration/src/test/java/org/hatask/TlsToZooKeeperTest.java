@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
-/** A ZooKeeper that is reached by TLS alone and asks for certificates, as {@code docs/security.md} says to set it up. */
+/** Tests a TLS-only ZooKeeper server that requires client certificates, configured as in {@code docs/security.md}. */
 @Timeout(120)
 @Proof
 class TlsToZooKeeperTest {
@@ -64,7 +64,7 @@ class TlsToZooKeeperTest {
                 TestCertificates.PASSWORD);
         properties.forEach(System::setProperty);
         System.setProperty(ServerCnxnFactory.ZOOKEEPER_SERVER_CNXN_FACTORY, NettyServerCnxnFactory.class.getName());
-        // What the servers' own main class does where a secure port is configured.
+        // ZooKeeper's main class does the same when a secure port is configured.
         System.setProperty(X509, X509AuthenticationProvider.class.getName());
         ProviderRegistry.addOrUpdateProvider(X509);
         File data = directory.resolve("data").toFile();

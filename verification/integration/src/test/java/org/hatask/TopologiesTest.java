@@ -33,7 +33,7 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The architectures, each as a user sets it, with the operator's hand. */
+/** Tests each topology with its user configuration and with operator commands. */
 @Timeout(180)
 class TopologiesTest {
 
@@ -73,7 +73,7 @@ class TopologiesTest {
         }
     }
 
-    /** For callers that block: how many threads the JDK's common pool has depends on the machine. */
+    /** Runs blocking callers. The JDK's common pool is unsuitable, because its size depends on the machine. */
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     @AfterEach
@@ -133,7 +133,7 @@ class TopologiesTest {
         }
     }
 
-    /** Over the real latch, lease and sockets: that is where a call would get lost. */
+    /** Uses the real latch, lease and sockets, because a call could get lost in any of them. */
     @Proof
     @Test
     void promotionsUnderLoadFailNoCallAndAreOneChangeOfMasterEach() throws Exception {
@@ -205,7 +205,7 @@ class TopologiesTest {
                     .withMessageContaining("n2 of epoch 1 has been missing since 20")
                     .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
             assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                    .as("at once, not after the time of an election")
+                    .as("fails at once, without waiting for an election")
                     .isLessThan(Duration.ofSeconds(20));
 
             order(nodes, "n1", CommandKind.PROMOTE, "n1");

@@ -13,7 +13,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
-/** A ZooKeeper whose name nobody knows, or not yet: said once and clearly, while the client tries it every second. */
+/** Checks that an unresolvable ZooKeeper host name is logged once and clearly, although the client retries every second. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class UnknownHostTest {

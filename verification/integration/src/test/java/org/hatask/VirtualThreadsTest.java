@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.stereotype.Component;
 
-/** Attempts run on virtual threads if the application asks for them and the JDK has them. */
+/** Checks that attempts run on virtual threads if the application enables them and the JDK supports them. */
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, VirtualThreadsTest.Desk.class},

@@ -28,7 +28,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 
-/** What a stranger may do in ZooKeeper. */
+/** Tests the access that a client without credentials has to the cluster's ZooKeeper records. */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
 class ZooKeeperAclTest {

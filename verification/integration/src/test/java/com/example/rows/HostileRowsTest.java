@@ -151,7 +151,7 @@ class HostileRowsTest {
         assertThat(failed.error()).contains("too long to hash");
     }
 
-    /** @param depth the number of JSON arrays that enclose the set, on which the numbers of references depend */
+    /** @param depth the number of JSON arrays that enclose the set; the reference numbers depend on this depth */
     private static String sharedListsInASet(int depth) {
         String lists = "[]";
         for (int level = 60; level > 0; level--) {
@@ -315,7 +315,7 @@ class HostileRowsTest {
         return "{'.type':'" + name + "','.with':['m']}";
     }
 
-    /** Any exception may be named as the cause of one of the JDK. */
+    /** Wraps the cause in a JDK error, because any exception class is allowed as the cause of a JDK exception. */
     private static String error(String cause) {
         return "{'.type':'java.lang.Error','.with':['m'],'.cause':" + cause + "}";
     }

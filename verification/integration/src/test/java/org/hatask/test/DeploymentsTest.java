@@ -61,7 +61,7 @@ class DeploymentsTest {
             this.self = self;
         }
 
-        /** Counts its starts in its checkpoint, and finishes in the given one. Returns normally when it is interrupted. */
+        /** Counts its starts in its checkpoint, and finishes on the given start. Returns normally when interrupted. */
         @HaTask(
                 name = "export",
                 role = Role.MASTER,

@@ -48,7 +48,7 @@ class HaClusterTestTest {
             this.version = version;
         }
 
-        /** Whose first attempt never ends. */
+        /** The first attempt of this task never finishes. */
         @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 3))
         public String nightly(String day) throws InterruptedException {
             if (TaskContext.current().attempt() == 1) {
@@ -147,7 +147,7 @@ class HaClusterTestTest {
 
         var quick = cluster.node("n1").call(Reports.class, reports -> reports.quick(new java.util.ArrayList<>()));
 
-        // n1 may have been the one itself, with its caller.
+        // The task may have run on n1, which is also the caller's node.
         assertThat(quick.handle((value, error) -> true)).succeedsWithin(SOON);
         cluster.restart(cluster.runsOf("reports.quick").get(0).node());
 

@@ -125,7 +125,7 @@ public final class SampleValues {
                 .withStrictTypeChecking()
                 .withComparatorForType(Comparator.naturalOrder(), Double.class)
                 .withComparatorForType(Comparator.naturalOrder(), Float.class)
-                // These do not say themselves that they are equal.
+                // These types do not implement equals by value.
                 .withComparatorForType(Comparator.comparing(Object::toString), StringBuilder.class)
                 .withComparatorForType(Comparator.comparing(Object::toString), Pattern.class)
                 .withComparatorForType(Comparator.comparing(Object::toString), AtomicInteger.class)

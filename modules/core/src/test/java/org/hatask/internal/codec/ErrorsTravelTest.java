@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a method throws on another node arrives as what it was. A new kind is one more line. */
+/** Checks that an exception thrown on another node keeps its type and content. To cover a new kind, add one row. */
 class ErrorsTravelTest {
 
     static class WithAttachment extends RuntimeException {
@@ -56,7 +56,7 @@ class ErrorsTravelTest {
         SampleExceptions.assertSame(arrived, error);
     }
 
-    /** All that anybody can make of a message and a cause. */
+    /** Returns all JDK exceptions that can be constructed from a message and a cause. */
     static Stream<Throwable> errorsOfTheJdk() throws IOException {
         Path modules = FileSystems.getFileSystem(URI.create("jrt:/")).getPath("/modules");
         try (Stream<Path> files = Files.walk(modules)) {

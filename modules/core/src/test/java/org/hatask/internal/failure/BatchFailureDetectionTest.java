@@ -174,7 +174,7 @@ class BatchFailureDetectionTest {
         fixture.unreachable.add("n2");
         assertThat(fixture.admittedIds()).as("at once").containsExactly("n1", "n3");
         assertThat(fixture.advanceSeconds(1).status("n2").name())
-                .as("when it lasts")
+                .as("when the condition persists")
                 .isEqualTo("UNREACHABLE");
 
         // The backoff is over, but no dial has succeeded yet.

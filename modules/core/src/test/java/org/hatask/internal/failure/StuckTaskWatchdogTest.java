@@ -143,7 +143,7 @@ class StuckTaskWatchdogTest {
         assertThat(givenUp).singleElement().satisfies(cause -> assertThat(cause).contains("n1 is suspect"));
 
         passSeconds(60);
-        assertThat(desk.interrupts).as("it is interrupted once").hasValue(1);
+        assertThat(desk.interrupts).as("the task is interrupted once").hasValue(1);
         assertThat(givenUp).hasSize(1);
     }
 

@@ -295,7 +295,9 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         node.override("nightly", "", Timing.cron("0 0 5 * * *", ZoneOffset.UTC));
         node(Tasks.of(LaterJobs.class, "nightly"));
-        assertThat(only("nightly").dueAt()).as("whoever starts meanwhile").isEqualTo(at("02T05:00"));
+        assertThat(only("nightly").dueAt())
+                .as("a node that starts in the meantime")
+                .isEqualTo(at("02T05:00"));
 
         HaSchedule restored = node.override("nightly", "", null).orElseThrow();
 

@@ -227,7 +227,7 @@ class CutOffServerTest {
         assertThat(taken).as("the next one took over").isNotZero();
         assertThat(stopped).as("the master stopped first").isNotZero().isLessThan(taken);
         assertThat(nextEpoch).isGreaterThan(epoch);
-        assertThat(answered).as("of what its server said then").isEqualTo(epoch);
+        assertThat(answered).as("the epoch that the cut-off server reported").isEqualTo(epoch);
         System.out.printf(
                 "FIGURE master's server cut off, %s: held for %d ms more, the next one %d ms after it had stopped; its server"
                         + " still answered with epoch %d%n",

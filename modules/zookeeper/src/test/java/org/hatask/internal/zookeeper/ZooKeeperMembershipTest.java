@@ -74,7 +74,7 @@ class ZooKeeperMembershipTest {
             long begin = System.nanoTime();
             node.membership.leave();
             assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                    .as("less than it waits in vain")
+                    .as("shorter than the full timeout")
                     .isLessThan(Duration.ofSeconds(3));
         }
     }

@@ -22,7 +22,7 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
 
     @AfterEach
     void stopServer() throws Exception {
-        closeAll(); // Without the server each would wait for it.
+        closeAll(); // Without the server, each operation would block.
         server.close();
     }
 

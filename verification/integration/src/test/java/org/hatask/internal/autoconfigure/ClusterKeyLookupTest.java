@@ -27,7 +27,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 
-/** Where a node gets the cluster's key from when nobody has set one. */
+/** Tests how a node obtains the cluster key when no key is configured. */
 @ExtendWith(OutputCaptureExtension.class)
 class ClusterKeyLookupTest {
 
@@ -79,7 +79,7 @@ class ClusterKeyLookupTest {
                         "    ha.security.key, or HA_SECURITY_KEY, from: openssl rand -base64 32",
                         "    ha.zookeeper.auth, or HA_ZOOKEEPER_AUTH, from: echo ha:$(openssl rand -hex 16)")
                 .doesNotContain("\tat ");
-        // Nothing was begun that would have needed it.
+        // No component that needs the key was started.
         assertThat(directory).isEmptyDirectory();
     }
 

@@ -20,7 +20,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 
-/** Which cluster keys are accepted from configuration, and that none of them is ever shown. */
+/** Tests which configured cluster keys are accepted, and that no key appears in any output. */
 @ExtendWith(OutputCaptureExtension.class)
 class ClusterKeySettingsTest {
 
@@ -100,7 +100,7 @@ class ClusterKeySettingsTest {
                 .hasValueSatisfying(why -> assertThat(why).contains("a pattern"));
     }
 
-    /** Two of its digits hold one byte, though as Base64 they would be one and a half. */
+    /** Two hexadecimal digits hold one byte, although they would hold one and a half bytes if read as Base64. */
     @Test
     void hexadecimalDigitsOfLessThan32BytesAreTooShort() {
         String digits = HexFormat.of().formatHex(Base64.getDecoder().decode(random(31)));

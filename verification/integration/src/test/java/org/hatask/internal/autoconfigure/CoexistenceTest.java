@@ -35,7 +35,7 @@ import org.springframework.test.context.support.TestPropertySourceUtils;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.web.client.RestClient;
 
-/** What the starter must leave alone in an application that has things of its own. */
+/** Checks that the starter does not interfere with an application's own beans and settings. */
 @EachGeneration
 class CoexistenceTest {
 
@@ -160,7 +160,7 @@ class CoexistenceTest {
         }));
     }
 
-    /** With all interfaces ignored it is what the machine's name, or the setting, says: not the same on every machine. */
+    /** With all interfaces ignored, the address comes from the host name or from the setting, and so varies between machines. */
     @Test
     void aNodeHasTheAddressThatSpringCloudIsToldToTake() {
         InetUtilsProperties settings = new InetUtilsProperties();
@@ -207,12 +207,12 @@ class CoexistenceTest {
                         "refresh"))
                 .isEqualTo("unrestricted");
         assertThat(access(new MockEnvironment().withProperty("management.endpoint.refresh.enabled", "true"), "refresh"))
-                .as("beside the older property")
+                .as("when the older property is set")
                 .isNull();
         assertThat(access(
                         new MockEnvironment().withProperty("management.endpoints.access.default", "none"),
                         "circuitbreakers"))
-                .as("where all are closed")
+                .as("when all endpoints are disabled")
                 .isNull();
     }
 
@@ -247,7 +247,7 @@ class CoexistenceTest {
         assertThat(inTest("ha.enabled", "true").getProperty("ha.enabled")).isEqualTo("true");
     }
 
-    /** Of an application whose own configuration joins a cluster. */
+    /** Returns the test environment of an application whose own configuration joins a cluster. */
     private static MockEnvironment inTest(String property, String value) {
         MockEnvironment environment = new MockEnvironment().withProperty("ha.enabled", "true");
         TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, property + "=" + value);

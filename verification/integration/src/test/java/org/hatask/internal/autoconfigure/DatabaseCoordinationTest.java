@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** How an application starts that coordinates by its database. */
+/** Tests the startup of an application that uses its database for coordination. */
 class DatabaseCoordinationTest {
 
     private final WebApplicationContextRunner bare = new WebApplicationContextRunner()

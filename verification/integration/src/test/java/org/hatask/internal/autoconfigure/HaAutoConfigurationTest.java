@@ -54,7 +54,7 @@ import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.support.SimpleThreadScope;
 import reactor.core.publisher.Mono;
 
-/** How the starter behaves in one application, here always one that cannot reach its ZooKeeper. */
+/** Tests the starter in a single application that cannot reach ZooKeeper. */
 class HaAutoConfigurationTest {
 
     private final WebApplicationContextRunner runner = new WebApplicationContextRunner()
@@ -189,7 +189,7 @@ class HaAutoConfigurationTest {
                 });
     }
 
-    /** What an application writes that wants to choose by itself; no {@code @Configuration}, not scanned. */
+    /** A custom load balancer. The class has no {@code @Configuration}, so component scanning ignores the class. */
     static class LastOne {
         @Bean
         ReactorServiceInstanceLoadBalancer lastOne(ServiceInstanceListSupplier candidates) {
@@ -231,7 +231,7 @@ class HaAutoConfigurationTest {
         });
     }
 
-    /** The example of {@code docs/balancing.md}. */
+    /** The example from {@code docs/balancing.md}. */
     static class SomeOfIt {
         @Bean
         ReactorServiceInstanceLoadBalancer choose() {
@@ -346,7 +346,7 @@ class HaAutoConfigurationTest {
         }
     }
 
-    /** As older advice does it: before the class stands a proxy that has the interface only. */
+    /** Wraps the bean in a proxy that exposes only its interface, as older advice does. */
     @Configuration(proxyBeanMethods = false)
     static class InterfaceProxy {
         @Bean

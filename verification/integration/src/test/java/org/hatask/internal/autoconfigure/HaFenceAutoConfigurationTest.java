@@ -128,7 +128,7 @@ class HaFenceAutoConfigurationTest {
 
     @Test
     void aTableThatIsNotWhatItMustBeEndsTheStartAndTellsTheRightOne() {
-        // The application's own scripts have run before the fence looks for its table.
+        // The application's own scripts run before the fence checks its table.
         runner.withUserConfiguration(WithLedger.class)
                 .withPropertyValues(
                         "spring.sql.init.schema-locations=classpath:org/hatask/internal/autoconfigure/another-fence.sql")

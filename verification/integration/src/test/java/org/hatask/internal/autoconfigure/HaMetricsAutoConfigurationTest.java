@@ -31,7 +31,7 @@ import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfigurati
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Whether and how meters are there, in an application that cannot reach its ZooKeeper. */
+/** Tests which meters are registered, in an application that cannot reach ZooKeeper. */
 public class HaMetricsAutoConfigurationTest {
 
     static final WebApplicationContextRunner ENGINE = new WebApplicationContextRunner()
@@ -55,7 +55,7 @@ public class HaMetricsAutoConfigurationTest {
 
     private final WebApplicationContextRunner runner = ENGINE.withConfiguration(Boot.METRICS);
 
-    /** Public, since without Micrometer its proxy comes from another class loader. */
+    /** Must be public, because without Micrometer the proxy is defined by another class loader. */
     public static class Desk {
         @HaTask
         public int any() {
@@ -105,7 +105,7 @@ public class HaMetricsAutoConfigurationTest {
         }
     }
 
-    /** As an application that gives its meters the name of the node, or counts its durable tasks. */
+    /** Simulates an application that tags its meters with the node id, or counts its durable tasks. */
     @Configuration(proxyBeanMethods = false)
     static class WithCustomizer {
         @Bean

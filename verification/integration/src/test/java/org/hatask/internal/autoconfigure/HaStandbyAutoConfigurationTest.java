@@ -55,7 +55,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.WebApplicationContext;
 
-/** Which applications have cold standby, and what it takes; here always one that cannot reach its ZooKeeper. */
+/** Tests the conditions and requirements for cold standby, in an application that cannot reach ZooKeeper. */
 class HaStandbyAutoConfigurationTest {
 
     private static final AtomicInteger MADE = new AtomicInteger();
@@ -123,7 +123,7 @@ class HaStandbyAutoConfigurationTest {
                     .extracting(TaskDefinition::name)
                     .containsExactly("desk.price");
             Desk desk = context.getBean(Desk.class);
-            // Not a StandbyException: it was dispatched, and there is no primary here.
+            // Not a StandbyException, because the call was dispatched and no primary exists.
             assertThatExceptionOfType(NoMasterException.class).isThrownBy(desk::price);
             assertThatExceptionOfType(NoMasterException.class).isThrownBy(((Pricing) desk)::price);
             assertThatExceptionOfType(StandbyException.class).isThrownBy(desk::plain);
@@ -191,7 +191,7 @@ class HaStandbyAutoConfigurationTest {
         });
     }
 
-    // ---- what hides its tasks
+    // ---- beans that hide their tasks
 
     @Configuration(proxyBeanMethods = false)
     static class WithHiddenTasks {
@@ -248,7 +248,7 @@ class HaStandbyAutoConfigurationTest {
         });
     }
 
-    // ---- what is refused
+    // ---- rejected beans
 
     @PrimaryOnly
     static class Processor implements BeanPostProcessor {}
@@ -332,7 +332,7 @@ class HaStandbyAutoConfigurationTest {
         }));
     }
 
-    // ---- scoped beans of the application's own
+    // ---- the application's own scoped beans
 
     static class PerCall {
         @HaTask(name = "per.call")
@@ -377,10 +377,10 @@ class HaStandbyAutoConfigurationTest {
             assertThat(context.getBean(TaskRegistrar.class).registry().all())
                     .extracting(TaskDefinition::name, TaskDefinition::beanName)
                     .containsExactly(tuple("per.call", "perCall"), tuple("perCall.tick", "perCall"));
-            // The bean itself is behind the dispatch.
+            // Calls to the target bean are dispatched too.
             PerCall bean = context.getBean("scopedTarget.perCall", PerCall.class);
             assertThat(bean.call()).isEqualTo(5);
-            // Spring schedules that bean itself; its firings are dispatched all the same, and count only on a master.
+            // Spring schedules the target bean directly. Those runs are still dispatched, and count only on a master.
             ThreadPoolTaskScheduler scheduler = context.getBean(ThreadPoolTaskScheduler.class);
             await().until(() -> scheduler.getScheduledThreadPoolExecutor().getCompletedTaskCount() > 3);
             assertThat(MADE).hasValue(0);

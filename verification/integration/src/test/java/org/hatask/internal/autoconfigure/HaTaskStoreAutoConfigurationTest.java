@@ -193,7 +193,7 @@ class HaTaskStoreAutoConfigurationTest {
 
     @Test
     void tablesThatAreNotWhatTheyMustBeEndTheStartAndTellTheScript() {
-        // The application's own scripts have run before the store looks for its tables.
+        // The application's own scripts run before the store checks its tables.
         withDatabase
                 .withPropertyValues(
                         "spring.sql.init.schema-locations=classpath:org/hatask/internal/autoconfigure/another-task.sql")

@@ -24,7 +24,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Whether observations are made, in an application that cannot reach its ZooKeeper: its only call ends without an attempt. */
+/** Tests which observations are created. The application cannot reach ZooKeeper, so its only call ends without an attempt. */
 class HaTracingAutoConfigurationTest {
 
     private final WebApplicationContextRunner unobserved = HaMetricsAutoConfigurationTest.ENGINE.withConfiguration(
@@ -35,7 +35,7 @@ class HaTracingAutoConfigurationTest {
             .withConfiguration(Boot.METRICS)
             .withBean(SimpleMeterRegistry.class, SimpleMeterRegistry::new);
 
-    /** Writes down which observations have ended. */
+    /** Records the observations that have stopped. */
     static final class Handler implements ObservationHandler<Observation.Context> {
 
         final List<String> ended = new CopyOnWriteArrayList<>();

@@ -25,11 +25,11 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 
-/** What is wrong in configuration ends the start with what to change, and neither with a stack trace nor in silence. */
+/** Checks that invalid configuration fails the startup with a remedy, instead of a stack trace or no message at all. */
 @ExtendWith(OutputCaptureExtension.class)
 class MistakesTest {
 
-    /** No value of this type is right for any property. */
+    /** For each type, values that are invalid for every property of that type. */
     private static final Map<String, List<String>> WRONG_FOR_TYPE = Map.of(
             "java.lang.Boolean", List.of("maybe"),
             "java.lang.Integer", List.of("many", "-1", "99999999999"),
@@ -60,10 +60,10 @@ class MistakesTest {
             Map.entry("ha.groups.accounts.partitions", "0"),
             Map.entry("ha.zookeeper.embedded.ensemble", "n1"));
 
-    /** Whose names are the application's. */
+    /** Map properties whose keys the application chooses. */
     private static final Set<String> MAPS = Set.of("ha.groups", "ha.tasks");
 
-    /** Any text is a name or a place there. */
+    /** Properties that accept any text as a name or location. */
     private static final Set<String> FREE = Set.of(
             "ha.coordination.data-source",
             "ha.link.ssl.bundle",
@@ -75,7 +75,7 @@ class MistakesTest {
     @EnableConfigurationProperties(HaProperties.class)
     static class Settings {}
 
-    /** The type of each property by its name, as editors know them. */
+    /** Returns the type of each property by name, from the configuration metadata. */
     private static Map<String, String> properties() throws IOException {
         Map<String, String> types = new TreeMap<>();
         for (URL metadata : Collections.list(
@@ -111,7 +111,7 @@ class MistakesTest {
         assertEndsTheStart(output, setting.substring(0, setting.indexOf('=')).replaceAll("\\[.*", ""), setting);
     }
 
-    /** Spring Boot binds these words to false, but its conditions take them for true. */
+    /** Spring Boot binds these values to false, but its conditions treat them as true. */
     @ParameterizedTest
     @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
     void aSwitchThatWouldBeOnAndOffAtOnce(String setting, CapturedOutput output) {

@@ -65,7 +65,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** The page, in a real browser, of real nodes. With {@code -Dpictures=true} its pictures are under {@code target/console}. */
+/** Tests the console of real nodes in a real browser. With {@code -Dpictures=true}, saves screenshots in {@code target/console}. */
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleTest {
@@ -133,13 +133,13 @@ class ConsoleTest {
     @Import(Desk.class)
     static class Application {}
 
-    /** The same on the other web stack. */
+    /** The same application on the other web stack. */
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
     @Import({Desk.class, OnNetty.class})
     static class Reactive {}
 
-    /** With what Spring Boot does by itself: a page to log in, a session, and protection against forged requests. */
+    /** Uses Spring Boot's default security, which has a login page, a session and CSRF protection. */
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @Import(Desk.class)
@@ -150,7 +150,7 @@ class ConsoleTest {
     @Import({Desk.class, OnNetty.class})
     static class GuardedReactive {}
 
-    /** What applications differ in: where their paths begin. */
+    /** The web stacks, which configure their base paths differently. */
     enum Stack {
         SERVLETS(Application.class, Guarded.class, "server.servlet.context-path", "servlet"),
         REACTIVE(Reactive.class, GuardedReactive.class, "spring.webflux.base-path", "reactive");
@@ -189,7 +189,7 @@ class ConsoleTest {
         Stack.REACTIVE.start(Reactive.class, "n3");
         nodes.awaitAgreement();
         browser = Browser.start();
-        // A past to show.
+        // Create some history to display.
         nodes.makeMaster("n2");
         nodes.makeMaster("n1");
         HaTasks durable = nodes.bean("n1", HaTasks.class);
@@ -215,7 +215,7 @@ class ConsoleTest {
         try {
             call.run();
         } catch (Exception e) {
-            // Some are to fail, and others do while nodes come and go.
+            // Some calls are meant to fail, and others fail while nodes join and leave.
         }
     }
 
@@ -254,7 +254,7 @@ class ConsoleTest {
         }
     }
 
-    /** As seen on a telephone by day and on a large screen by night. */
+    /** Checks the page on a phone screen in light mode and on a large screen in dark mode. */
     private static void judge(String state) throws Exception {
         judge(state, 375, false);
         judge(state, 1920, true);
@@ -269,7 +269,7 @@ class ConsoleTest {
         browser.awaitTrue("document.querySelector('#timeline svg')?.clientWidth <= " + width);
         picture(what);
         assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
-                .as("nothing of " + what + " is beyond the edge")
+                .as("no horizontal overflow in " + what)
                 .isLessThanOrEqualTo(width);
         Axe.assertAccessible(browser, what);
     }
@@ -298,7 +298,7 @@ class ConsoleTest {
         judge("ok", 375, true);
         judge("ok", 1920, false);
         judge("ok");
-        // A page that was open before may have asked a node that another test has stopped.
+        // A page from an earlier test may have polled a node that has been stopped.
         assertThat(browser.errors().stream().skip(before))
                 .noneMatch(complaint -> complaint.contains("//127.0.0.1:" + nodes.port("n1") + "/"));
     }
@@ -326,12 +326,12 @@ class ConsoleTest {
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
         Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");
-        // The page hears of it some time after the dialog has closed.
+        // The close event reaches the page some time after the dialog has closed.
         browser.evaluate("document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");
         browser.press("Escape");
         browser.awaitTrue("window.dismissed");
         assertThat(isDrained(worker)).isFalse();
-        // The focus comes back to where it was.
+        // The focus returns to the previously focused element.
         browser.press("Enter");
         browser.awaitTrue("document.activeElement.matches('#confirm input')");
         browser.type("new fans");
@@ -340,7 +340,7 @@ class ConsoleTest {
         awaitConcern(worker + " was drained by anonymous: new fans");
         assertThat(isDrained(worker)).isTrue();
         browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
-        awaitLevel("OK"); // Somebody wanted it so.
+        awaitLevel("OK"); // An operator requested the drain.
         browser.awaitTrue("document.activeElement.dataset.key === 'resume-" + worker + "'");
         judge("drained");
 
@@ -362,7 +362,7 @@ class ConsoleTest {
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         manager.pause("desk.confirm");
         String waiting = durable.submit("desk.confirm", "t-late").id();
-        manager.pause("desk.confirm"); // Now it is seen that one waits.
+        manager.pause("desk.confirm"); // Pause again, so that the status counts the waiting task.
         open("n1");
         awaitLevel("DEGRADED");
         awaitConcern("Durable tasks desk.confirm are paused; waiting: 1");
@@ -508,7 +508,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(Order.DEFAULT + 1) // Sessions may end, and masters change, for a while after it.
+    @Order(Order.DEFAULT + 1) // Runs last, because sessions may expire and masters may change afterwards.
     void noMasterIsShownWithSinceWhenAndWhoWasIt() throws Exception {
         String master = nodes.masterId();
         open(master);
@@ -530,7 +530,7 @@ class ConsoleTest {
         browser.awaitTrue("document.getElementById('summary').textContent.includes('is master in epoch')");
     }
 
-    /** After an outage the groups may be given anew: first to who is back first, then to all. */
+    /** Waits for stable group masters. After an outage, groups may go to the first node that returns and then be redistributed. */
     private static void awaitLeaders() {
         await().until(() -> Stream.of("n1", "n2", "n3")
                         .map(id -> nodes.bean(id, HaCluster.class))
@@ -570,7 +570,7 @@ class ConsoleTest {
                 stack.contextPath,
                 "management.server.port=0",
                 "management.server.base-path=/ops",
-                // Spring Boot 4 makes one bean of the same name for each reactive server on the class path.
+                // Spring Boot 4 defines a bean of the same name for each reactive server on the class path.
                 "spring.autoconfigure.exclude=org.springframework.boot.tomcat.autoconfigure.actuate.web.server"
                         + ".TomcatReactiveManagementContextAutoConfiguration",
                 "management.endpoint.ha.access=read-only");
@@ -580,7 +580,7 @@ class ConsoleTest {
             browser.open("http://127.0.0.1:" + management + "/ops/ha");
             browser.awaitTrue("document.getElementById('summary').textContent.includes('is master in epoch')");
 
-            // Without writes there is nothing to press but what changes the view.
+            // With read-only access, the only buttons are those that change the view.
             assertThat(browser.evaluate("document.querySelectorAll('[data-action]').length")
                             .asInt())
                     .isZero();
@@ -653,7 +653,7 @@ class ConsoleTest {
         assertThat(get(page(node) + "/page.html").statusCode()).isEqualTo(404);
     }
 
-    /** What a page of somebody else can have a browser send without asking: no JSON. */
+    /** Sends the non-JSON requests that another site can trigger in a browser without a CORS preflight. */
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n3"})
     void aForgedFormCommandsNothing(String node) throws Exception {

@@ -34,9 +34,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Crowds of strangers at a node that sixteen honest callers of another node keep busy. The strangers know all names and have no key. How
- * many they are and how long they stay can be set: {@code -Dha.hostile.connections=10000 -Dha.hostile.handshakes=1000000
- * -Dha.hostile.rate=2000}, with some more file descriptors than connections.
+ * Floods a node with attackers while sixteen legitimate callers on another node keep the node busy. The attackers have all names but no
+ * key. To change the load, set {@code -Dha.hostile.connections=10000 -Dha.hostile.handshakes=1000000 -Dha.hostile.rate=2000}, and allow
+ * somewhat more file descriptors than connections.
  */
 @Timeout(3600)
 @Proof
@@ -47,7 +47,7 @@ class HostileCrowdTest {
     private static final int RATE = Integer.getInteger("ha.hostile.rate", 500);
     private static final int CALLERS = 16;
 
-    /** Handshakes that the two nodes may have at the same time; those of strangers end before they have a connection. */
+    /** The number of concurrent handshakes allowed for the two nodes. The attackers' handshakes fail before they get a connection. */
     private static final int HONEST = 4;
 
     private static final Duration MEASURED = Duration.ofSeconds(5);
@@ -101,7 +101,7 @@ class HostileCrowdTest {
             CALLING.add(caller);
             caller.start();
         }
-        // Warm.
+        // Warm up.
         long begin = CALLS.get();
         await().until(() -> CALLS.get() > begin + 20_000);
     }
@@ -184,7 +184,7 @@ class HostileCrowdTest {
         await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
     }
 
-    /** How many there were. */
+    /** Runs the invalid handshakes and returns their reported number. */
     private String badHandshakes(int count) throws Exception {
         JavaProcess crowd = strangers("handshakes", count, RATE);
         try {
@@ -242,17 +242,17 @@ class HostileCrowdTest {
         return system.getProcessCpuTime() - before;
     }
 
-    /** Nothing but calls of the honest was executed, and none of these failed. */
+    /** Prints the throughput, and asserts that only legitimate calls were executed and that none of them failed. */
     private static void report(String what, double before, double under) {
         System.out.printf(
                 "%d honest callers: %.0f calls a second alone, %.0f %s: %.0f %%%n",
                 CALLERS, before, under, what, 100 * under / before);
         assertThat(FAILURES).isEmpty();
-        // Every call that was counted before is executed, and each caller has at most one that is not counted after.
+        // Every counted call has been executed, and each caller has at most one executed call that is not yet counted.
         long counted = CALLS.get();
         long executed = Desk.EXECUTED.get();
         assertThat(executed).isBetween(counted, CALLS.get() + CALLERS);
-        // On a machine with time for it the ratio is above 80 %; here attackers, callers and node share what there is.
+        // The ratio is above 80 % with enough CPU. Here the attackers, the callers and the node share the processors.
         assertThat(under / before).isGreaterThan(0.3);
     }
 
@@ -261,7 +261,7 @@ class HostileCrowdTest {
         return throughputUntil(() -> System.nanoTime() - begin > during.toNanos());
     }
 
-    /** Calls a second, as the median of short slices: when the machine stands still, that is one of them. */
+    /** Returns the calls per second as the median of short intervals, so that a pause of the machine affects only one interval. */
     private static double throughputUntil(BooleanSupplier over) {
         List<Double> rates = new ArrayList<>();
         while (rates.size() < 5 || !over.getAsBoolean()) {

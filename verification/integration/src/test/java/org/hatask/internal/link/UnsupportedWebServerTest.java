@@ -33,7 +33,7 @@ class UnsupportedWebServerTest {
     @EnableAutoConfiguration
     static class Application {
 
-        /** As in a servlet container without WebSocket support. */
+        /** Simulates a servlet container without WebSocket support. */
         @Bean
         @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
         SmartInitializingSingleton withoutWebSockets(ServletContext servlets) {
@@ -59,7 +59,7 @@ class UnsupportedWebServerTest {
         nodes.start(
                 type,
                 "spring.main.web-application-type=" + type,
-                // Which Spring Boot 4 would take where both are on the class path.
+                // Exclude Netty, which Spring Boot 4 would choose when both servers are on the class path.
                 Boot.NO_DATABASE
                         + ",org.springframework.boot.reactor.netty.autoconfigure.NettyReactiveWebServerAutoConfiguration");
         assertThat(output.toString().lines().filter(line -> line.contains("only calls tasks")))

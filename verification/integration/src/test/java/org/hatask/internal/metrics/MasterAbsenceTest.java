@@ -28,7 +28,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What is measured when something is wrong, in a cluster where only the operator ends it. */
+/** Tests the metrics for failures, in a cluster in which only an operator can end the failure. */
 @HaClusterTest(
         nodes = 1,
         classes = MasterAbsenceTest.Application.class,
@@ -40,7 +40,7 @@ class MasterAbsenceTest {
 
         static final CountDownLatch closed = new CountDownLatch(1);
 
-        /** Deaf to interrupts. Called in place: a first call over a link may be given up before it has begun. */
+        /** Ignores interrupts. Runs locally, because a first remote call may time out before the task starts. */
         @HaTask(role = Role.MASTER)
         public void deaf() {
             boolean open = true;
@@ -48,7 +48,7 @@ class MasterAbsenceTest {
                 try {
                     open = !closed.await(60, TimeUnit.SECONDS);
                 } catch (InterruptedException e) {
-                    // That is the point.
+                    // Ignored on purpose.
                 }
             }
         }

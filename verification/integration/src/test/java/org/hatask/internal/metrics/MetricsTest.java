@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What a Prometheus sees that scrapes the nodes of a cluster: n1 leads, and n2 has one thread for the calls of others. */
+/** Tests the metrics that Prometheus scrapes from a cluster. Node n1 is the master, and n2 has one thread for remote calls. */
 @Timeout(180)
 class MetricsTest {
 
@@ -175,7 +175,7 @@ class MetricsTest {
                     .isEqualTo(4);
             assertThat(scrape("n2").sum("ha_group_partitions", "group=accounts"))
                     .isEqualTo(4);
-            // n1 was there first, and had all of them.
+            // Node n1 started first and owned all partitions.
             assertThat(scrape("n1").sum("ha_group_master_changes_total", "group=accounts"))
                     .isGreaterThanOrEqualTo(4);
             assertThat(scrape("n1").sum("ha_tasks_runnable", "tasks=group")).isOne();
@@ -246,7 +246,7 @@ class MetricsTest {
 
     @Test
     void anUnknownOutcomeIsToldFromAFailure() {
-        // The way there stands, so that its time is not spent on that.
+        // Establish the link first, so that connecting does not count against the task's timeout.
         desk("n1").quote("x");
         String[] unknown = {"task=desk.late", "outcome=unknown"};
         Scrape before = scrape("n1");
@@ -284,7 +284,7 @@ class MetricsTest {
         }
         assertThat(first.get(30, TimeUnit.SECONDS)).isEqualTo("held");
         assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo("held");
-        // Whoever waits for a node has made one call and one attempt, whatever number of times it was refused.
+        // A call that waits for a node counts as one call and one attempt, regardless of the number of refusals.
         assertThat(grown(before, scrape("n1"), "ha_task_calls_seconds_count", "task=desk.hold"))
                 .isEqualTo(2);
         assertThat(grown(before, scrape("n1"), "ha_task_retries_total", "task=desk.hold"))
@@ -332,7 +332,7 @@ class MetricsTest {
             assertThat(with.sum("ha_breaker_state", "peer=n3", "state=up")).isOne();
             assertThat(with.has("ha_link_pending", "peer=n3")).isTrue();
         });
-        // A link comes with the first call.
+        // The first call opens the link.
         await().untilAsserted(() -> {
             desk("n1").quote("x");
             assertThat(scrape("n1").sum("ha_link_round_trip_seconds_count", "peer=n3"))
@@ -370,7 +370,7 @@ class MetricsTest {
             assertThat(samples).isNotEmpty();
             selector.labels().forEach((label, value) -> {
                 if (label.equals("state") || label.equals("role")) {
-                    // All of them are always there, so a slip of the pen would be a silent alert.
+                    // These label values always exist, so a missing value is a typo that would disable an alert.
                     assertThat(samples)
                             .extracting(sample -> sample.labels().get(label))
                             .contains(value.split("\\|"));
@@ -393,7 +393,7 @@ class MetricsTest {
         assertThat(Documented.meters()).isEqualTo(meters());
     }
 
-    /** By the names that the application gives them. */
+    /** Returns the meter names as registered in the application. */
     private static Set<String> meters() {
         return nodes.bean("n1", MeterRegistry.class).getMeters().stream()
                 .map(meter -> meter.getId().getName())
@@ -401,12 +401,12 @@ class MetricsTest {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Makes n1 have every meter that comes with its first event only. */
+    /** Makes n1 register every meter that is created only by its first event. */
     private void provokeEverything() throws Exception {
         if (provoked) {
             return;
         }
-        // With three attempts on two nodes, one of them the caller, one attempt beyond the first is made here.
+        // With three attempts on two nodes, one of the retries runs on the calling node.
         desk("n1").flaky("x");
         anUnknownOutcomeIsToldFromAFailure();
         whatIsInHandAndWhatIsRefusedIsShown();

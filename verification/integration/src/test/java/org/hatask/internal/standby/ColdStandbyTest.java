@@ -56,7 +56,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.stereotype.Component;
 
-/** Promotion and demotion in one application, without a cluster. */
+/** Tests promotion and demotion in one application, without a cluster. */
 @Timeout(60)
 class ColdStandbyTest {
 
@@ -776,7 +776,7 @@ class ColdStandbyTest {
 
         standby.onDemoted(1);
         assertThat(context.getBeanFactory().getBeansOfType(Quotes.class).values())
-                .as("a look-up of all is no error on standby")
+                .as("looking up all beans of a type succeeds on standby")
                 .allSatisfy(quotes -> assertThat(AopUtils.isCglibProxy(quotes)).isTrue());
     }
 

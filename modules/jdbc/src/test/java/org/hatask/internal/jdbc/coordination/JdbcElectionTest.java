@@ -41,7 +41,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
         jdbc = new JdbcTemplate(pool);
     }
 
-    /** Returns the database as a node sees it: unreachable while the test says so. */
+    /** Returns one node's view of the database, which the test can make unreachable. */
     private DataSource reachedBy(String nodeId) {
         return new InterceptedDataSource(new DriverManagerDataSource(pool.getJdbcUrl()), () -> {
             if (down || nodeId.equals(keptAway)) {

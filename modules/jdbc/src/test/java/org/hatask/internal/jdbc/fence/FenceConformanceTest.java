@@ -201,7 +201,9 @@ abstract class FenceConformanceTest {
         paused.commit();
         newer.commit();
 
-        assertThat(newer.seen).as("what the newer one read after the fence").containsExactly(4L);
+        assertThat(newer.seen)
+                .as("the value that the newer master read after the fence")
+                .containsExactly(4L);
         assertThat(entries()).containsExactly(4L, 5L);
         assertThatExceptionOfType(StaleEpochException.class).isThrownBy(() -> write(fence, 4));
     }
@@ -224,7 +226,7 @@ abstract class FenceConformanceTest {
             for (int i = 0; i < writers.size(); i++) {
                 highest = writers.get(i).get(60, TimeUnit.SECONDS) ? i + 1 : highest;
             }
-            assertThat(highest).as("nobody is newer than the newest").isEqualTo(4);
+            assertThat(highest).as("the newest epoch is not fenced off").isEqualTo(4);
             assertThat(jdbc.queryForList("SELECT epoch FROM ha_fence WHERE name = ?", Long.class, name))
                     .containsExactly(4L);
         }
@@ -413,7 +415,7 @@ abstract class FenceConformanceTest {
             })
     void aReadBeforeTheFenceAffectsLaterReadsAsDocumented(int isolation) {
         if (readsLock(isolation)) {
-            return; // Nobody can write meanwhile.
+            return; // No transaction can write in the meantime.
         }
         write(fence, 1);
         transaction.setIsolationLevel(isolation);

@@ -11,7 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
-/** Records the connections that it opens, and the texts of the statements that are prepared on them. */
+/** Records the opened connections and the SQL of the statements that are prepared on them. */
 final class RecordingDataSource extends DelegatingDataSource {
 
     final Set<String> statements = ConcurrentHashMap.newKeySet();
