@@ -213,7 +213,10 @@ final class AttemptRunner {
         try {
             replacement = replacementStep.apply(record);
         } catch (RuntimeException e) {
-            log.warn("Task {} could not be started and is released: {}", claimed, e.getMessage());
+            log.warn(
+                    "Task {} could not be started and returns to the task store to run later: {}",
+                    claimed,
+                    e.getMessage());
             replacement = this::releaseNow;
         }
         if (replacement != null) {
@@ -246,7 +249,10 @@ final class AttemptRunner {
                     () -> codec.readArguments(task, call.arguments().getBytes(StandardCharsets.UTF_8)),
                     new AttemptJournal(claimed, changeWriter, store, codec));
         } catch (RuntimeException | Error e) {
-            log.error("Task {} could not be submitted to the executor and is released", claimed, e);
+            log.error(
+                    "Task {} could not be submitted to the executor and returns to the task store to run later",
+                    claimed,
+                    e);
             finish(claimed, this::releaseNow);
             return;
         }
@@ -289,7 +295,11 @@ final class AttemptRunner {
         try {
             return rules.step(claimed, outcome, error);
         } catch (RuntimeException | Error e) {
-            log.error("The outcome of task {} cannot be serialized; it is recorded as unknown", claimed, e);
+            log.error(
+                    "The outcome of task {} cannot be serialized; it is recorded as unknown. The task may have "
+                            + "run; check its effects",
+                    claimed,
+                    e);
             return rules.step(claimed, null, e);
         }
     }
@@ -346,10 +356,16 @@ final class AttemptRunner {
             onWritten.accept(claimed.record());
         } else if (error != null) {
             log.error(
-                    "The final state of task {} could not be stored; the task will be recovered later", claimed, error);
+                    "The final state of task {} could not be stored; the task will be recovered later, and may "
+                            + "then run again",
+                    claimed,
+                    error);
         } else if (claimed.attempt() != null) {
             supersededOutcomes.increment();
-            log.info("The outcome of task {} is dropped, because this node's claim on the task has ended", claimed);
+            log.info(
+                    "The outcome of task {} is dropped, because this node's claim on the task has ended. The task"
+                            + " may run again on another node",
+                    claimed);
         } else {
             log.debug("The claim on task {} ended before the task started", claimed);
         }
@@ -408,7 +424,11 @@ final class AttemptRunner {
     private CompletableFuture<WriteResult> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
         return changeWriter.change(claimed, step).whenComplete((result, error) -> {
             if (error != null) {
-                log.warn("A progress or status update of task {} could not be stored and is dropped", claimed, error);
+                log.warn(
+                        "A progress or status update of task {} could not be stored and is dropped. The stored record"
+                                + " may be outdated until the next write",
+                        claimed,
+                        error);
             }
         });
     }
@@ -418,7 +438,10 @@ final class AttemptRunner {
         UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
             if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
-                log.warn("Task {} ignores its interrupt; this node stops and records the attempt as lost", claimed);
+                log.warn(
+                        "Task {} ignores its interrupt during this node's shutdown. The attempt is recorded as lost, "
+                                + "and the task's onNodeLoss setting decides whether the task runs again",
+                        claimed);
                 TaskRecord before = claimed.record();
                 writeInBackground(claimed, lost).thenAccept(result -> {
                     if (result == WriteResult.WRITTEN) {

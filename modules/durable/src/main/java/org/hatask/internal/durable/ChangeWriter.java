@@ -143,7 +143,8 @@ final class ChangeWriter implements AutoCloseable {
         state.set(WriterState.STOPPED);
         if (!pending.isEmpty()) {
             log.warn(
-                    "{} changes of durable tasks were not written before this node stopped; other nodes recover these tasks",
+                    "{} state changes of durable tasks were not written before this node stopped; other nodes "
+                            + "recover these tasks. A task whose outcome was not written may run again",
                     pending.size());
         }
         pending.forEach(change -> complete(change, WriteResult.TOO_LATE));
@@ -167,13 +168,16 @@ final class ChangeWriter implements AutoCloseable {
         } catch (StoreUnavailableException e) {
             if (backoffMillis == 0) {
                 log.warn(
-                        "{} changes of durable tasks could not be written to the task store; retrying: {}",
+                        "{} state changes of durable tasks could not be written to the task store; retrying: {}",
                         pending.size(),
                         e.getMessage());
             }
             backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
         } catch (RuntimeException | Error e) {
-            log.error("Changes of durable tasks could not be written; retrying", e);
+            log.error(
+                    "State changes of durable tasks could not be written to the task store; retrying. Starts and "
+                            + "outcomes of these tasks are delayed",
+                    e);
             backoffMillis = MAX_BACKOFF_MILLIS;
         }
         long now = System.nanoTime();

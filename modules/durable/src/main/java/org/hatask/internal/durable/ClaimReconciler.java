@@ -85,10 +85,17 @@ record ClaimReconciler(
                 : Transitions.release(record, store.now());
         // The write fails if the task has finished since the record was read.
         if (store.replace(List.of(recovered)).get(0)) {
-            log.warn(
-                    "Task {} is marked RUNNING on this node but {}",
-                    record,
-                    executed ? "its outcome could not be stored" : "was never started; releasing it");
+            if (executed) {
+                log.warn(
+                        "Task {} is marked RUNNING on this node but its outcome could not be stored. "
+                                + "The outcome is now recorded as unknown; check the effects of the task",
+                        record);
+            } else {
+                log.warn(
+                        "Task {} is marked RUNNING on this node but was never started. "
+                                + "The task returns to the task store to run later",
+                        record);
+            }
             FailureLog.logIfFailed(record, recovered, null);
         }
     }

@@ -180,7 +180,7 @@ final class DeclaredSchedules {
         Recurrence schedule = Recurrence.of(after);
         if (before.hasDormantSignature()
                 || !schedule.timings().equals(Recurrence.of(before).timings())) {
-            log.info("Schedule {} is now: {}", task, schedule.timings());
+            log.info("Schedule {} now has these timings: {}", task, schedule.timings());
         }
         ZoneId localZone = ZoneId.systemDefault();
         if (!reconciled
@@ -304,7 +304,10 @@ final class DeclaredSchedules {
         if (after.hasDormantSignature()
                 && !found.hasDormantSignature()
                 && declarations(after).movedTo() == null) {
-            log.info("Schedule {} has ended, because no live node declares it", found.task());
+            log.info(
+                    "Schedule {} has ended, because no live node declares it. The schedule resumes if a node that"
+                            + " declares it starts",
+                    found.task());
         }
     }
 

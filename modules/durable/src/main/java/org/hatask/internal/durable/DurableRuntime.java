@@ -73,21 +73,28 @@ final class DurableRuntime {
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
-        supervisionJob = new PeriodicJob(supervisor::supervise, newScheduler(1), storeMonitor);
+        supervisionJob =
+                new PeriodicJob("recover tasks of lost nodes", supervisor::supervise, newScheduler(1), storeMonitor);
         cluster.addListener(this::onViewChanged); // Changes of the view before this point affect no task of this node.
         supervisionJob.scheduleEvery(SUPERVISION_INTERVAL);
 
         ScheduledExecutorService polling = newScheduler(2);
-        new PeriodicJob(results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
-        new PeriodicJob(backlog::refresh, polling, storeMonitor).scheduleEvery(MONITOR_INTERVAL);
-        new PeriodicJob(manager::refreshFailures, polling, storeMonitor).scheduleEvery(FAILURE_REFRESH_INTERVAL);
-        new PeriodicJob(parents::check, polling, storeMonitor).scheduleEvery(SUPERVISION_INTERVAL);
-        new PeriodicJob(() -> parents.admitChildren(worker::wake), polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
+        new PeriodicJob("poll awaited results", results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
+        new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor).scheduleEvery(MONITOR_INTERVAL);
+        new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
+                .scheduleEvery(FAILURE_REFRESH_INTERVAL);
+        new PeriodicJob("detect deadlocks", parents::check, polling, storeMonitor).scheduleEvery(SUPERVISION_INTERVAL);
+        new PeriodicJob("start awaited tasks", () -> parents.admitChildren(worker::wake), polling, storeMonitor)
+                .scheduleEvery(POLL_INTERVAL);
 
         ScheduledExecutorService housekeeping = newScheduler(1);
         new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime)
                 .start(housekeeping, storeMonitor);
-        new PeriodicJob(() -> longRuns.check(cluster.view().self().id()), housekeeping, storeMonitor)
+        new PeriodicJob(
+                        "detect long runs",
+                        () -> longRuns.check(cluster.view().self().id()),
+                        housekeeping,
+                        storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
 
         if (store.isShared()) {

@@ -52,6 +52,7 @@ final class Housekeeper {
     void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         AtomicReference<PeriodicJob> rounds = new AtomicReference<>();
         PeriodicJob periodicJob = new PeriodicJob(
+                "expire and delete old tasks",
                 () -> {
                     if (runRound()) {
                         Objects.requireNonNull(rounds.get()).runSoon();

@@ -20,6 +20,7 @@ final class PeriodicJob {
     private static final Logger log = LoggerFactory.getLogger(PeriodicJob.class);
     private static final int NOT_FAILING = -1;
 
+    private final String purpose;
     private final Runnable action;
     private final ScheduledExecutorService scheduler;
     private final TaskStoreMonitor storeMonitor;
@@ -29,8 +30,12 @@ final class PeriodicJob {
     /** The monitor's count of responses when the action first failed because the store was unavailable; else {@link #NOT_FAILING}. */
     private volatile int responsesAtFirstFailure = NOT_FAILING;
 
-    /** @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled */
-    PeriodicJob(Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
+    /**
+     * @param purpose names the job in the log, such as "claim due tasks"
+     * @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled
+     */
+    PeriodicJob(String purpose, Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
+        this.purpose = purpose;
         this.action = action;
         this.scheduler = scheduler;
         this.storeMonitor = storeMonitor;
@@ -62,7 +67,7 @@ final class PeriodicJob {
             // During an outage, a success only means that the action did not access the store.
             if (failureLogged && storeMonitor.outage() == null) {
                 failureLogged = false;
-                log.info("A background job for durable tasks has recovered");
+                log.info("The background job '{}' for durable tasks has recovered", purpose);
             }
         } catch (StoreUnavailableException e) {
             int responses = storeMonitor.responses();
@@ -82,7 +87,11 @@ final class PeriodicJob {
     private void logFailureOnce(Throwable e, @Nullable Throwable trace) {
         if (!failureLogged) {
             failureLogged = true;
-            log.warn("A background job for durable tasks failed and will be retried: {}", e.getMessage(), trace);
+            log.warn(
+                    "The background job '{}' for durable tasks failed and will be retried: {}",
+                    purpose,
+                    e.getMessage(),
+                    trace);
         }
     }
 }

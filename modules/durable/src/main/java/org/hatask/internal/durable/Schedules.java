@@ -258,7 +258,7 @@ public final class Schedules {
         if (step.apply(existing).equals(existing)) {
             return view(existing);
         }
-        log.info("Schedule {} is now: {}", task, initial.timings());
+        log.info("Schedule {} now has these timings: {}", task, initial.timings());
         return view(updater.apply(existing.id(), step).orElse(existing));
     }
 

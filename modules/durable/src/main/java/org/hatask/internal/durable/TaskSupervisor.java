@@ -296,8 +296,11 @@ final class TaskSupervisor implements ClusterListener {
                 .collect(Collectors.groupingBy(
                         TaskReassignedEvent::fromNode,
                         Collectors.groupingBy(TaskReassignedEvent::state, Collectors.counting())));
-        byNode.forEach((node, states) ->
-                log.warn("Recovered the durable tasks of lost node {}; their new states are {}", node, states));
+        byNode.forEach((node, states) -> log.warn(
+                "Recovered the durable tasks of lost node {}; number of tasks by new state: {}. FAILED tasks "
+                        + "run again only if an operator retries them",
+                node,
+                states));
         events.forEach(onReassigned);
         return events.size();
     }

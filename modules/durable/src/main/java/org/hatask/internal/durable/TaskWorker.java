@@ -78,8 +78,8 @@ final class TaskWorker {
         this.nanoTime = nanoTime;
         TaskRegistry registry = dependencies.registry().get();
         String incarnation = dependencies.cluster().view().self().incarnation();
-        pollJob = new PeriodicJob(this::poll, pollerThread, storeMonitor);
-        tickJob = new PeriodicJob(this::tick, tickThread, storeMonitor);
+        pollJob = new PeriodicJob("claim due tasks", this::poll, pollerThread, storeMonitor);
+        tickJob = new PeriodicJob("check claimed tasks", this::tick, tickThread, storeMonitor);
         lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
         Predicate<String> isScheduled = task ->
                 registry.find(task).filter(TaskDefinition::hasStorableSchedule).isPresent();
@@ -101,7 +101,8 @@ final class TaskWorker {
     void start() {
         lease.start();
         pollJob.scheduleEvery(settings.pollInterval());
-        new PeriodicJob(reconciler::reconcile, pollerThread, storeMonitor).scheduleEvery(RECONCILE_INTERVAL);
+        new PeriodicJob("compare claims with the store", reconciler::reconcile, pollerThread, storeMonitor)
+                .scheduleEvery(RECONCILE_INTERVAL);
         tickJob.scheduleEvery(TICK_INTERVAL);
         store.addListener(pollJob::runSoon);
     }

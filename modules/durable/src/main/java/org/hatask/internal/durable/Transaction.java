@@ -63,8 +63,8 @@ public final class Transaction {
                         write.run();
                     } catch (RuntimeException e) {
                         log.error(
-                                "Could not store {} after its transaction committed. The write is not retried; repeat the operation "
-                                        + "when the cause is fixed.",
+                                "Could not store {} after its transaction committed. The write is not retried; the "
+                                        + "application must repeat the call when the cause is fixed.",
                                 change,
                                 e);
                         notWritten.accept(e);
@@ -95,8 +95,9 @@ public final class Transaction {
     static void logIfSwallowed(String change, RuntimeException failure) {
         if (SPRING_TX_PRESENT && TransactionScope.swallowsExceptions()) {
             log.error(
-                    "Could not store {} in a transaction callback. The write is not retried; repeat the operation when "
-                            + "the cause is fixed.",
+                    "Could not store {} in a transaction callback, where Spring hides the exception from the "
+                            + "application. The write is not retried; the application must repeat the call when the cause "
+                            + "is fixed.",
                     change,
                     failure);
         }

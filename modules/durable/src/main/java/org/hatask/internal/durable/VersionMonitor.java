@@ -55,12 +55,12 @@ final class VersionMonitor {
 
     void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         // The first round usually comes before the worker is registered, so the first second has several rounds.
-        PeriodicJob rounds = new PeriodicJob(this::runRound, scheduler, storeMonitor);
+        PeriodicJob rounds = new PeriodicJob("update declared schedules", this::runRound, scheduler, storeMonitor);
         rounds.scheduleEvery(ROUND_INTERVAL);
         for (int i = 1; i < EARLY_ROUNDS; i++) {
             scheduler.schedule(rounds::runSoon, ROUND_INTERVAL.toMillis() * i / EARLY_ROUNDS, TimeUnit.MILLISECONDS);
         }
-        PeriodicJob searching = new PeriodicJob(this::search, scheduler, storeMonitor);
+        PeriodicJob searching = new PeriodicJob("compare application versions", this::search, scheduler, storeMonitor);
         searching.scheduleEvery(SEARCH_INTERVAL);
         cluster.addListener((before, after) -> {
             if (!before.members().equals(after.members())) {

@@ -163,7 +163,10 @@ final class WorkerLease {
             try {
                 store.release(last.worker());
             } catch (RuntimeException e) {
-                log.warn("The worker lease could not be released and will expire instead: {}", e.getMessage());
+                log.warn(
+                        "This node's worker lease in the task store could not be released. Other nodes take over its "
+                                + "unfinished durable tasks, at the latest when the lease expires: {}",
+                        e.getMessage());
             }
         }
     }

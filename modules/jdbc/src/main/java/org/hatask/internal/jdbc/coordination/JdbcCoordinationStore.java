@@ -413,7 +413,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                     + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server "
                     + "connection. A master whose session cannot be renewed stops its tasks";
             if (problems.show(PROBLEM, text)) {
-                log.warn("[{}] {}", settings.cluster(), text);
+                log.warn("[{}] Coordination is waiting for the database: {}", settings.cluster(), text);
             }
         } else if (session != null) {
             problems.clear(PROBLEM);

@@ -57,8 +57,9 @@ final class RecordsJson {
             }
         } catch (JsonProcessingException | RuntimeException e) {
             log.warn(
-                    "The coordination records in the database are corrupt. They are treated as empty, and the"
-                            + " nodes recreate them",
+                    "The coordination records in the database are corrupt. They are treated as empty, and the "
+                            + "nodes recreate them. The master may change, and operator commands such as drain may need to "
+                            + "be repeated",
                     e);
             records.clear();
         }

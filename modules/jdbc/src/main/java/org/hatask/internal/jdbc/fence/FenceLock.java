@@ -135,7 +135,11 @@ final class FenceLock {
                 : read(Connection.TRANSACTION_READ_COMMITTED, select("passes") + " FOR UPDATE SKIP LOCKED")
                         .isEmpty();
         return locked
-                ? new Held(passes, "that transaction did not pass the fence with an older epoch", Held.TERMINATE_REMEDY)
+                ? new Held(
+                        passes,
+                        "that transaction did not pass the fence with an older epoch, so it is not known to belong to"
+                                + " a former master",
+                        Held.TERMINATE_REMEDY)
                 : new LockState.Free();
     }
 

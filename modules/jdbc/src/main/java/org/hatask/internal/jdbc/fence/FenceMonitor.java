@@ -275,9 +275,9 @@ final class FenceMonitor {
                 }
             }
             log.warn(
-                    "Fence '{}' in table {} is blocked for epoch {} by another transaction, which was not "
-                            + "terminated: {}. Until the lock is released, calls fail with FenceBlockedException and "
-                            + "durable tasks wait. {}",
+                    "Fence '{}' in table {} is blocked: the master with epoch {} waits for a row lock of another "
+                            + "transaction, which was not terminated: {}. Until the lock is released, calls fail with "
+                            + "FenceBlockedException and durable tasks wait. {}",
                     fence.name,
                     table,
                     fence.epoch,

@@ -87,8 +87,9 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             if (connections.runInTransaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
                     || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(
-                        "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with the state '{}'."
-                                + " Fix the row and restore its state, or delete it",
+                        "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with "
+                                + "the state '{}'. The task is ignored. Fix the row and remove the prefix from its state, or "
+                                + "delete the row",
                         clean(row.task()),
                         clean(row.id()),
                         connections.settings().table(),
@@ -97,9 +98,11 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             }
         } catch (TaskStoreException e) {
             log.warn(
-                    "The record of task {} {} cannot be read, and could not be quarantined: {}",
+                    "The record of task {} {} in the table {} cannot be read, and could not be quarantined. The "
+                            + "task is skipped, and the next read of the row tries again: {}",
                     clean(row.task()),
                     clean(row.id()),
+                    connections.settings().table(),
                     clean(e.getMessage()));
         }
     }
@@ -115,8 +118,9 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                     + update(session, QUARANTINE_STATE, "{history}", parameters));
             if (rows > 0) {
                 log.error(
-                        "{} records in the table {} are in the state '{}', which is unknown. The rows were quarantined with the"
-                                + " state prefix '{}'. Give them a valid state, or delete them",
+                        "{} records in the table {} are in the state '{}', which is unknown. They were quarantined "
+                                + "with the state prefix '{}', and their tasks do not run. Set the column state to a value of "
+                                + "TaskState, such as PENDING, or delete the records",
                         rows,
                         connections.settings().table(),
                         clean(state),
@@ -124,7 +128,8 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             }
         } catch (TaskStoreException e) {
             log.warn(
-                    "Records in the unknown state '{}' could not be quarantined: {}",
+                    "Records in the unknown state '{}' could not be quarantined. Their tasks do not run, and this"
+                            + " node tries again later: {}",
                     clean(state),
                     clean(e.getMessage()));
         }

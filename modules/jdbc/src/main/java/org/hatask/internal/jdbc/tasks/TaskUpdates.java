@@ -96,7 +96,8 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         int[] counts = session.batch(UPDATE, sorted, this::values);
         if (IntStream.of(counts).anyMatch(count -> count < 0)) {
             throw new IllegalStateException(
-                    "The JDBC driver does not report which statements of a batch changed a row");
+                    "The JDBC driver does not report which statements of a batch changed a row. Turn off the "
+                            + "driver option that rewrites batches or sends them in bulk.");
         }
         return IntStream.of(counts).mapToObj(count -> count > 0).toList();
     }

@@ -189,7 +189,7 @@ abstract class FrozenWriterConformanceTest {
             await().atMost(SOON)
                     .until(() -> callers.stream().filter(this::isBlocked).count() >= 11);
 
-            assertThat(warnings("'a'")).singleElement().asString().contains("blocked for epoch 2");
+            assertThat(warnings("'a'")).singleElement().asString().contains("is blocked: the master with epoch 2");
             assertThatExceptionOfType(FenceBlockedException.class)
                     .as("a caller that catches the exception cannot commit")
                     .isThrownBy(() -> survivor.transaction.executeWithoutResult(status -> {
