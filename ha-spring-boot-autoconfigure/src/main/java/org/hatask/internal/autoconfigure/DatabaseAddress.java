@@ -26,7 +26,10 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
         try (Connection connection = dataSource.getConnection()) {
             return of(connection.getMetaData().getURL());
         } catch (SQLException e) {
-            log.warn("The coordination database cannot be reached yet: {}", e.getMessage());
+            log.warn(
+                    "The coordination database cannot be reached yet: {}. The node keeps trying to connect, and joins the "
+                            + "cluster only then. If this lasts, check the database and the settings of its data source",
+                    e.getMessage());
             return configured(dataSource)
                     .map(DatabaseAddress::of)
                     .orElse(new DatabaseAddress("an address that is not known yet", false));

@@ -46,7 +46,7 @@ final class DurableConcurrency {
 
         if (concurrency > threads) {
             log.warn(
-                    "ha.durable.concurrency is {}, but ha.executor.threads is {}. At most {} durable tasks of one name run at a time."
+                    "ha.durable.concurrency is {}, but ha.executor.threads is {}. For each task name, at most {} durable tasks run at a time."
                             + " Raise ha.executor.threads or lower ha.durable.concurrency",
                     concurrency,
                     threads,
@@ -62,8 +62,8 @@ final class DurableConcurrency {
                     pool.size());
         } else if (pool != null && configured == null && concurrency < threads) {
             log.info(
-                    "This node runs up to {} durable tasks of one name at a time, to leave free connections "
-                            + "in the pool ({}). To run more, set ha.durable.concurrency",
+                    "For each task name, this node runs up to {} durable tasks at a time, to leave free connections "
+                            + "in the application's database connection pool ({}). To run more, set ha.durable.concurrency",
                     concurrency,
                     pool.known() ? pool.size() + " connections" : "its size is unknown");
         }

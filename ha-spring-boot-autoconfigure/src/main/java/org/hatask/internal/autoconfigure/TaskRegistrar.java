@@ -98,7 +98,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             if (!byName.containsKey(name)) {
                 log.warn(
                         "The properties under ha.tasks.\"[{}]\" have no effect, because there is no task of this "
-                                + "name. Known tasks: {}",
+                                + "name. Correct the name or remove the properties. Known tasks: {}",
                         name,
                         byName.keySet());
             }

@@ -80,7 +80,7 @@ final class ZooKeeperConfigurations {
             if (endpoint.isUnauthenticated() && server.login() == null) {
                 log.info(
                         "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
-                                + " members and the master, and delete durable tasks",
+                                + " members and the master, and delete durable tasks. Set ha.zookeeper.auth to prevent that",
                         cluster.value(),
                         server.connectString());
             }

@@ -391,7 +391,7 @@ public final class DurableTaskOperations {
                 ? manager.cancelAll(task, states, MAX_TASKS_PER_COMMAND)
                 : manager.retryAll(task, states, MAX_TASKS_PER_COMMAND);
         log.info(
-                "{} durable tasks '{}' that were {}: {} requested by {}",
+                "Operator command changed {} durable tasks '{}' that were {}: {} requested by {}",
                 result.changed(),
                 sanitize(task),
                 states,

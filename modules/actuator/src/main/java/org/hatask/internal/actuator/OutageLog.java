@@ -62,7 +62,7 @@ public final class OutageLog implements SmartLifecycle {
             logged.retainAll(blocked);
         }
         if (failedChecks > TOLERATED_CHECKS && !blocked.equals(logged)) {
-            log.warn("{}. {}", now.summary(), reasons(now));
+            log.warn("Task outage in the cluster: {}. {}", now.summary(), reasons(now));
             logged.addAll(blocked);
         }
     }

@@ -129,7 +129,8 @@ public final class StuckTaskWatchdog {
         executor.setSuspect(refusing ? suspect : null);
         if (before == null) {
             log.info(
-                    "Node {} is suspect and {}: {}",
+                    "Node {} is suspect and {}: {}"
+                            + ". The suspicion ends when the stuck tasks finish; restart the node if they never do",
                     nodeId.get(),
                     refusing ? "accepts no tasks" : "still accepts tasks, because no other node can replace it",
                     suspect);

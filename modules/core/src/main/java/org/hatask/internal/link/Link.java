@@ -277,7 +277,11 @@ final class Link {
     }
 
     private void closeMalformed(MalformedFrameException e) {
-        log.warn("Closing the link to {} after a protocol error: the peer sent {}", peer.nodeId(), e.getMessage());
+        log.warn(
+                "Closing the link to {} after a protocol error: the peer sent {}"
+                        + ". A new link is opened when needed. If this repeats, compare the HA Task versions and ha.link settings of both nodes",
+                peer.nodeId(),
+                e.getMessage());
         close(CloseCode.PROTOCOL_ERROR, "the link to " + peer.nodeId() + " was closed: protocol error");
     }
 
@@ -485,7 +489,8 @@ final class Link {
         Outbox.OfferResult offer = outbox.offer(frame, null, responseQueueLimit(), directly);
         if (offer == Outbox.OfferResult.FULL) {
             log.warn(
-                    "Closing the link to {}: the send queue is full, because the peer does not read its responses",
+                    "Closing the link to {}: the send queue is full, because the peer does not read its responses"
+                            + ". A new link is opened when needed. Check whether that node is overloaded or paused",
                     peer.nodeId());
             close(CloseCode.GOING_AWAY, "the link to " + peer.nodeId() + " is congested");
         }
@@ -542,7 +547,10 @@ final class Link {
                 ? settings.heartbeatTimeout()
                 : settings.heartbeatTimeout().multipliedBy(ACCEPTED_TIMEOUT_FACTOR);
         if (now - lastReceivedNanos > limit.toNanos() && markClosed(dialled)) {
-            log.info("No heartbeat from node {} for {}; closing the link", peer.nodeId(), Durations.format(limit));
+            log.info(
+                    "No heartbeat from node {} for {}; closing the link. A new link is opened when the node responds again",
+                    peer.nodeId(),
+                    Durations.format(limit));
             releaseResources(
                     CloseCode.GOING_AWAY, "no heartbeat from " + peer.nodeId() + " for " + Durations.format(limit));
         }

@@ -90,7 +90,10 @@ final class LinkAcceptor {
     private void warn(ClientAddress client, String reason) {
         long now = System.nanoTime();
         if (addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now)) {
-            log.warn("Refused a link from {}: {}", client.text(), reason);
+            log.warn(
+                    "Refused a link from {}: {}. If the client is a node of this cluster, it tries again, and its calls may fail until then",
+                    client.text(),
+                    reason);
         }
     }
 

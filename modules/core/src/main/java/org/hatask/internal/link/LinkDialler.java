@@ -215,7 +215,7 @@ final class LinkDialler {
 
         private void warn(String reason) {
             if (!finished.get() && !peer.isLeaving() && warnings.allows(PeerId.of(target), reason, System.nanoTime())) {
-                log.warn("Cannot open a link to {}: {}", target, reason);
+                log.warn("Cannot open a link to {}: {}. This node tries again when it needs the link", target, reason);
             }
         }
 

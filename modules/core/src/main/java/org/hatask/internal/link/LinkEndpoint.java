@@ -76,7 +76,11 @@ abstract class LinkEndpoint {
             }
         } catch (TooLargeException e) {
             if (established != null) {
-                log.warn("Closing the {}: the peer sent {}", established, e.getMessage());
+                log.warn(
+                        "Closing the {}: the peer sent {}. A new link is opened when needed. "
+                                + "Check for a proxy between the nodes that changes WebSocket messages",
+                        established,
+                        e.getMessage());
                 established.close(CloseCode.TOO_BIG, established + " was closed: the peer sent " + e.getMessage());
             } else {
                 reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
@@ -91,7 +95,10 @@ abstract class LinkEndpoint {
         reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
         Link established = link;
         if (established != null && textReceived.compareAndSet(false, true)) {
-            log.warn("Closing the {}: the peer sent a text message, and the protocol allows only binary", established);
+            log.warn(
+                    "Closing the {}: the peer sent a text message, and the protocol allows only binary"
+                            + ". A new link is opened when needed. Check for a proxy between the nodes that changes WebSocket messages",
+                    established);
             established.close(CloseCode.CANNOT_ACCEPT, established + " was closed: the peer sent a text message");
         }
     }

@@ -49,7 +49,8 @@ final class PeerMonitor {
         List<Link> links = registry.links();
         if (heartbeats.wasPaused(now)) {
             log.info(
-                    "This process was paused; other nodes get another {} to send a heartbeat",
+                    "This process was paused, for example by garbage collection, and may have missed heartbeats. "
+                            + "It waits another {} for them before it closes links to other nodes",
                     Durations.format(settings.heartbeatTimeout()));
             links.forEach(link -> link.resetHeartbeatTimeout(now));
         }
@@ -71,7 +72,10 @@ final class PeerMonitor {
         try {
             return FrameCodec.encodeHeartbeat(report.get());
         } catch (RuntimeException e) {
-            log.error("Failed to build this node's report; the heartbeat is sent without load and running tasks", e);
+            log.error(
+                    "Failed to build this node's report; the heartbeat is sent without load and running tasks"
+                            + ". The next heartbeat tries again",
+                    e);
             return FrameCodec.encodeHeartbeat(NodeReport.capture(0, List.of(), null, List.of()));
         }
     }

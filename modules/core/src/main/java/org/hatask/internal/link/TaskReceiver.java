@@ -51,7 +51,8 @@ public final class TaskReceiver {
             admit(call, callerNode, responder);
         } catch (RuntimeException e) {
             log.error(
-                    "Failed to admit task {} {}#{} from node {}; the call is refused, so the caller can try another node",
+                    "Unexpected error before the start of task {} {}#{} from node {}. The call is refused, so the caller "
+                            + "can try another node. If this repeats, report the stack trace as a bug",
                     call.task(),
                     call.taskId(),
                     call.attempt(),
@@ -154,7 +155,8 @@ public final class TaskReceiver {
             }
         } catch (RuntimeException | Error e) {
             log.error(
-                    "Failed to serialize the result or exception of task {} {}#{}. The caller receives an unknown outcome",
+                    "Failed to serialize the result or exception of task {} {}#{}. The caller receives an unknown outcome"
+                            + ", although the task has run. Check the type that the task returns or throws",
                     call.task(),
                     call.taskId(),
                     call.attempt(),
@@ -163,7 +165,8 @@ public final class TaskReceiver {
                     id, Outcome.Unknown.Cause.LOST, "the response could not be serialized; see the node's log");
         }
         log.error(
-                "Unexpected error in the execution of task {} {}#{}. The caller receives an unknown outcome",
+                "Unexpected error in the execution of task {} {}#{}. The caller receives an unknown outcome"
+                        + ": the task may have run. Check its effects before you repeat the call",
                 call.task(),
                 call.taskId(),
                 call.attempt(),
