@@ -6,13 +6,13 @@ import java.time.temporal.ChronoUnit;
 /** Normalizes the texts and times of records. They are read from a store, so they are untrusted, and they reach the log. */
 final class StoredValues {
 
-    private static final Instant LAST = Instant.parse("9999-12-31T23:59:59.999Z");
+    private static final Instant LATEST_TIME = Instant.parse("9999-12-31T23:59:59.999Z");
 
     private StoredValues() {}
 
     /** Truncates a time to milliseconds, and rejects a time that not every store can hold. */
     static Instant time(Instant time) {
-        if (time.isBefore(Instant.EPOCH) || time.isAfter(LAST)) {
+        if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST_TIME)) {
             throw new IllegalArgumentException("its time " + time + " is not between 1970 and 9999");
         }
         return time.truncatedTo(ChronoUnit.MILLIS);

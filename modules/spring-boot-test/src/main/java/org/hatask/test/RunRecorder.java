@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RunRecorder {
 
-    private final List<HaTestCluster.Run> all = new CopyOnWriteArrayList<>();
+    private final List<HaTestCluster.Run> allRuns = new CopyOnWriteArrayList<>();
 
     /** The names of the tasks whose next attempt kills its node when it finishes. */
     private final Set<String> killAfterTasks = ConcurrentHashMap.newKeySet();
@@ -35,7 +35,7 @@ final class RunRecorder {
     private final ThreadLocal<@Nullable CompletableFuture<?>> caller = new ThreadLocal<>();
 
     /** The task names of all nodes that were ever started. */
-    private final Set<String> names = new ConcurrentSkipListSet<>();
+    private final Set<String> taskNames = new ConcurrentSkipListSet<>();
 
     /** False if a node has so many tasks that its member record omits their names. */
     private volatile boolean hasAllNames = true;
@@ -45,7 +45,7 @@ final class RunRecorder {
         if (tasks == null) {
             hasAllNames = false;
         } else {
-            names.addAll(tasks.keySet());
+            taskNames.addAll(tasks.keySet());
         }
     }
 
@@ -53,14 +53,14 @@ final class RunRecorder {
      * Rejects an unknown name. Otherwise a misspelled name would kill no node and match no run, and the test could pass by mistake.
      */
     private void requireKnown(String task) {
-        if (hasAllNames && !names.contains(task)) {
-            throw new IllegalArgumentException("There is no task " + task + ". The tasks are " + names);
+        if (hasAllNames && !taskNames.contains(task)) {
+            throw new IllegalArgumentException("There is no task " + task + ". The tasks are " + taskNames);
         }
     }
 
     List<HaTestCluster.Run> runsOf(String task) {
         requireKnown(task);
-        return all.stream().filter(run -> run.task().equals(task)).toList();
+        return allRuns.stream().filter(run -> run.task().equals(task)).toList();
     }
 
     void killAfter(String task) {
@@ -110,7 +110,7 @@ final class RunRecorder {
                 HaTestCluster.Run run = new HaTestCluster.Run(task, nodeId, attempt.taskId(), attempt.number());
                 TaskObserver.RunObserver observed =
                         killAfterTasks.remove(task) ? newFatalRun(run, process) : TaskObserver.RunObserver.NONE;
-                all.add(run);
+                allRuns.add(run);
                 CompletableFuture<?> startSignal = awaited.remove(attempt.taskId());
                 if (startSignal != null) {
                     startSignal.complete(null);

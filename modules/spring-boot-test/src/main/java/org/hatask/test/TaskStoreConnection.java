@@ -23,9 +23,9 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private final MovableClock clock;
 
     /** Receives the requests of a killed node, whose threads cannot be stopped at once. Null while the node lives. */
-    private volatile @Nullable TaskStore discarded;
+    private volatile @Nullable TaskStore discardedStore;
 
-    private volatile boolean cut;
+    private volatile boolean isCutOff;
 
     /** Releases the node's latest registration as a worker. */
     private volatile Runnable release = () -> {};
@@ -55,12 +55,12 @@ final class TaskStoreConnection implements BeanPostProcessor {
     }
 
     void setCut(boolean now) {
-        cut = now;
+        isCutOff = now;
     }
 
     /** Discards all later writes of the node. */
     void kill() {
-        discarded = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
+        discardedStore = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
     }
 
     /** Ends the lease of a killed node, which would otherwise have to expire. */
@@ -76,8 +76,8 @@ final class TaskStoreConnection implements BeanPostProcessor {
         if (method.getName().equals("isShared")) {
             return true; // The nodes of a test share even a memory store.
         }
-        TaskStore afterKill = discarded;
-        if (afterKill == null && cut && !LOCAL.contains(method.getName())) {
+        TaskStore afterKill = discardedStore;
+        if (afterKill == null && isCutOff && !LOCAL.contains(method.getName())) {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
         }
         if (afterKill == null && method.getName().equals("register") && arguments != null) {

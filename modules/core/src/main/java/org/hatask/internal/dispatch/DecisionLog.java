@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Keeps the most recent node choices for one task, for the explain endpoint. Thread-safe and lock-free. */
 final class DecisionLog {
 
-    static final int KEPT = 20;
+    static final int CAPACITY = 20;
 
-    private final AtomicReferenceArray<@Nullable LoggedDecision> last = new AtomicReferenceArray<>(KEPT);
-    private final AtomicInteger next = new AtomicInteger();
+    private final AtomicReferenceArray<@Nullable LoggedDecision> ringBuffer = new AtomicReferenceArray<>(CAPACITY);
+    private final AtomicInteger nextIndex = new AtomicInteger();
 
     /** One choice of a node. The thread of the call sets the outcome. Arguments and results are not kept. */
     static final class LoggedDecision {
@@ -48,14 +48,14 @@ final class DecisionLog {
 
     LoggedDecision add(long atNanos, String taskId, int attempt, Node node, int candidates) {
         LoggedDecision decision = new LoggedDecision(atNanos, taskId, attempt, node, candidates);
-        last.setRelease(Math.floorMod(next.getAndIncrement(), KEPT), decision);
+        ringBuffer.setRelease(Math.floorMod(nextIndex.getAndIncrement(), CAPACITY), decision);
         return decision;
     }
 
     List<LoggedDecision> newestFirst() {
-        List<LoggedDecision> decisions = new ArrayList<>(KEPT);
-        for (int i = 0; i < KEPT; i++) {
-            LoggedDecision decision = last.get(i);
+        List<LoggedDecision> decisions = new ArrayList<>(CAPACITY);
+        for (int i = 0; i < CAPACITY; i++) {
+            LoggedDecision decision = ringBuffer.get(i);
             if (decision != null) {
                 decisions.add(decision);
             }

@@ -53,7 +53,7 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskIds taskIds;
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-    private volatile @Nullable Long lastStop;
+    private volatile @Nullable Long lastMemberStopNanos;
 
     /**
      * Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for.
@@ -94,22 +94,22 @@ public final class Dispatcher implements AutoCloseable {
         this.callbacks = callbacks;
         this.copier = copier;
         this.taskIds = new TaskIds(cluster.view().self().incarnation());
-        Predicate<Node> gone = node -> !isSelf(node) && transport.isGone(node);
+        Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
         this.explainer = new Explainer(chooser, healthGate, budget, System::nanoTime, Clock.systemUTC());
         cluster.addListener((before, after) -> {
             if (Stream.concat(before.members().stream(), after.members().stream())
                     .anyMatch(node -> node.state() == NodeState.DRAINING)) {
-                lastStop = System.nanoTime();
+                lastMemberStopNanos = System.nanoTime();
             }
         });
         this.environment = new Execution.Environment(
                 cluster::view,
                 chooser,
                 healthGate,
-                manualPromotion ? MasterWaitPolicy.manual(gone) : MasterWaitPolicy.ELECTED,
+                manualPromotion ? MasterWaitPolicy.manual(hasTerminated) : MasterWaitPolicy.ELECTED,
                 stopped::isDone,
                 electionWait,
-                () -> lastStop,
+                () -> lastMemberStopNanos,
                 System::nanoTime,
                 budget,
                 observer);
@@ -290,7 +290,7 @@ public final class Dispatcher implements AutoCloseable {
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
         /** The pending attempt or query, which is cancelled together with the call. */
-        private volatile @Nullable CompletableFuture<Outcome> inFlight;
+        private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
 
         AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
             this.state = state;
@@ -300,7 +300,7 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         private void cancelIfCancelled() {
-            CompletableFuture<Outcome> current = inFlight;
+            CompletableFuture<Outcome> current = pendingOutcome;
             if (current != null && result.isCancelled()) {
                 current.cancel(true);
             }
@@ -360,8 +360,8 @@ public final class Dispatcher implements AutoCloseable {
                 execution.onOutcome(request.node(), normalize(request, known));
                 return true;
             }
-            boolean first = inFlight == null;
-            inFlight = pending;
+            boolean first = pendingOutcome == null;
+            pendingOutcome = pending;
             if (first) {
                 result.whenComplete((value, error) -> cancelIfCancelled());
             } else {

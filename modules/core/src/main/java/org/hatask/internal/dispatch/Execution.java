@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * each step from {@link #next()}, and passes the outcome of a {@link Step.SendAttempt} or {@link Step.QueryOutcome} to
  * {@link #onOutcome}. If the caller stops waiting, the dispatcher calls {@link #abandon}.
  *
- * <p>All retry rules of direct calls are in this class:
+ * <p>A <em>direct call</em> is a call that is not stored as a durable task. A <em>rerun</em> is a repeated attempt that
+ * does not count towards {@code maxAttempts}. All retry rules of direct calls are in this class:
  *
  * <ul>
  *   <li>Not sent or refused: the method did not run, so the same attempt goes to another node until its deadline.
@@ -94,18 +95,18 @@ final class Execution {
     private final @Nullable String key;
     private final DecisionLog decisions;
     private final Environment environment;
-    private final TaskObserver.CallObserver observed;
+    private final TaskObserver.CallObserver callObserver;
     private final long startedNanos;
     private final long callDeadline;
 
     /** Nodes, by incarnation, on which the method was or may have been started. */
-    private Set<String> attempted = Set.of();
+    private Set<String> attemptedNodes = Set.of();
     /** Nodes that have refused this call permanently. */
-    private Set<String> incapable = Set.of();
+    private Set<String> incapableNodes = Set.of();
     /**
      * Nodes that did not accept the current attempt in the current round. A round offers the attempt to each node once.
      */
-    private Set<String> skipped = Set.of();
+    private Set<String> skippedNodes = Set.of();
     /** For each node that refused as busy, the time from which the node may be tried again. */
     private Map<String, Long> busyUntil = Map.of();
 
@@ -119,14 +120,22 @@ final class Execution {
 
     private long attemptDeadline;
     private long searchingSince;
-    private boolean onlyBusy;
+
+    /** Whether every obstacle to the current attempt so far was a node that refused as busy. */
+    private boolean allNodesOnlyBusy;
+
+    /** Why the current attempt was last not accepted, as a clause for messages; null if there was no obstacle yet. */
     private @Nullable String lastObstacle;
+
     private @Nullable Throwable lastError;
     private CallResult lastResult = CallResult.NOT_EXECUTED;
     private long pauseUntil;
-    private @Nullable CurrentAttempt current;
+    private @Nullable CurrentAttempt currentAttempt;
     private @Nullable OutcomeQuery query;
-    private @Nullable Step end;
+
+    /** The step that returns the result or throws the error; null while the call is unfinished. */
+    private @Nullable Step finalStep;
+
     private boolean abandoned;
 
     /** The time at which the current step started. The clock is read once per step. */
@@ -202,7 +211,7 @@ final class Execution {
         this.key = key;
         this.decisions = decisions;
         this.environment = environment;
-        this.observed = environment.observer().callStarted(task, taskId);
+        this.callObserver = environment.observer().callStarted(task, taskId);
         this.now = environment.nanoTime().getAsLong();
         this.startedNanos = now;
         // Half the range of nanoTime means no deadline in practice, and is still safe to subtract.
@@ -220,9 +229,9 @@ final class Execution {
         long timeout = startNanos + task.timeout().toNanos();
         attemptDeadline = timeout - callDeadline < 0 ? timeout : callDeadline;
         searchingSince = startNanos;
-        onlyBusy = true;
+        allNodesOnlyBusy = true;
         rounds = 0;
-        skipped = Set.of();
+        skippedNodes = Set.of();
         lastObstacle = null;
     }
 
@@ -247,8 +256,8 @@ final class Execution {
     }
 
     Step next() {
-        if (end != null) {
-            return end;
+        if (finalStep != null) {
+            return finalStep;
         }
         readClock();
         if (query != null) {
@@ -265,34 +274,36 @@ final class Execution {
         }
         ClusterView view = environment.view().get();
         List<Node> candidates = candidates(view);
-        List<Node> capable = without(RoleRouter.compatible(candidates, task), incapable);
-        if (!candidates.isEmpty() && capable.isEmpty()) {
+        List<Node> capableNodes = without(RoleRouter.compatible(candidates, task), incapableNodes);
+        if (!candidates.isEmpty() && capableNodes.isEmpty()) {
             return failUndispatched(noCapableNodeError(view, candidates));
         }
-        List<Node> open = withoutForcedOpen(withoutBusy(without(capable, skipped)));
-        if (!open.isEmpty()) {
+        List<Node> availableNodes = withoutForcedOpen(withoutBusy(without(capableNodes, skippedNodes)));
+        if (!availableNodes.isEmpty()) {
             boolean inTime = attemptDeadline - now > 0;
-            Step.SendAttempt next = inTime ? selectNode(preferred(open), attemptFor(view), view.self()) : null;
+            Step.SendAttempt next =
+                    inTime ? selectNode(preferred(availableNodes), attemptFor(view), view.self()) : null;
             if (next != null) {
                 return next;
             }
             if (lastObstacle == null) {
                 // The nodes are not busy, so keep trying only for ha.election.wait, not for the whole task timeout.
-                onlyBusy = false;
+                allNodesOnlyBusy = false;
                 lastObstacle =
                         inTime ? "the load balancer selected no node" : "the timeout expired before any node was tried";
             }
         }
-        return waitForNode(view, capable);
+        return waitForNode(view, capableNodes);
     }
 
     private List<Node> candidates(ClusterView view) {
-        List<Node> regular = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
-        if (task.role() == Role.MASTER || !RoleRouter.compatible(regular, task).isEmpty()) {
-            return regular;
+        List<Node> regularNodes = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
+        if (task.role() == Role.MASTER
+                || !RoleRouter.compatible(regularNodes, task).isEmpty()) {
+            return regularNodes;
         }
-        List<Node> draining = allowed(view, RoleRouter.lastResort(view, task, depth > 0));
-        return draining.isEmpty() ? regular : draining;
+        List<Node> drainingNodes = allowed(view, RoleRouter.lastResort(view, task, depth > 0));
+        return drainingNodes.isEmpty() ? regularNodes : drainingNodes;
     }
 
     private List<Node> allowed(ClusterView view, List<Node> nodes) {
@@ -321,17 +332,17 @@ final class Execution {
     }
 
     /** Prefers healthy nodes, and among them the nodes that have not been tried. */
-    private List<Node> preferred(List<Node> open) {
-        if (open.size() == 1) {
-            return open;
+    private List<Node> preferred(List<Node> availableNodes) {
+        if (availableNodes.size() == 1) {
+            return availableNodes;
         }
-        List<Node> fresh = without(open, attempted);
-        List<Node> choice = fresh.isEmpty() ? open : fresh;
-        List<Node> fit = environment.healthGate().admitNodes(choice);
-        if (fit.isEmpty() && choice.size() < open.size()) {
-            fit = environment.healthGate().admitNodes(open);
+        List<Node> untriedNodes = without(availableNodes, attemptedNodes);
+        List<Node> choice = untriedNodes.isEmpty() ? availableNodes : untriedNodes;
+        List<Node> healthyNodes = environment.healthGate().admitNodes(choice);
+        if (healthyNodes.isEmpty() && choice.size() < availableNodes.size()) {
+            healthyNodes = environment.healthGate().admitNodes(availableNodes);
         }
-        return fit.isEmpty() ? environment.healthGate().fallbackNodes(choice) : fit;
+        return healthyNodes.isEmpty() ? environment.healthGate().fallbackNodes(choice) : healthyNodes;
     }
 
     /**
@@ -339,18 +350,18 @@ final class Execution {
      * breaker. Returns null if the load balancer selects no node.
      */
     private Step.@Nullable SendAttempt selectNode(List<Node> choice, Attempt attempt, Node self) {
-        for (List<Node> left = choice; ; ) {
-            Node node = environment.chooser().choose(task, key, left).orElse(null);
+        for (List<Node> remainingNodes = choice; ; ) {
+            Node node = environment.chooser().choose(task, key, remainingNodes).orElse(null);
             if (node == null) {
                 return null;
             }
             NodeHealthGate.AttemptPermit permit =
-                    environment.healthGate().startAttempt(node, attempt, left.size() == 1, now);
+                    environment.healthGate().startAttempt(node, attempt, remainingNodes.size() == 1, now);
             if (permit != null) {
                 TaskObserver.AttemptObserver attemptObserver =
-                        observed.attemptStarted(node, attempt, node.isSameProcessAs(self));
+                        callObserver.attemptStarted(node, attempt, node.isSameProcessAs(self));
                 Attempt traced = attempt.withTrace(attemptObserver.trace());
-                current = new CurrentAttempt(
+                currentAttempt = new CurrentAttempt(
                         traced,
                         permit,
                         decisions.add(now, taskId, attempt.number(), node, choice.size()),
@@ -358,7 +369,7 @@ final class Execution {
                         now);
                 return new Step.SendAttempt(node, traced);
             }
-            left = without(left, Set.of(node.incarnation()));
+            remainingNodes = without(remainingNodes, Set.of(node.incarnation()));
         }
     }
 
@@ -366,7 +377,7 @@ final class Execution {
         List<Node> allowed = environment.healthGate().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
             lastObstacle = "the circuit breakers of all candidate nodes were forced open manually";
-            onlyBusy = false;
+            allNodesOnlyBusy = false;
         }
         return allowed;
     }
@@ -398,8 +409,9 @@ final class Execution {
      * Handles a round in which no node accepted the attempt: waits for a cluster change or a short pause, or fails the
      * call.
      */
-    private Step waitForNode(ClusterView view, List<Node> capable) {
-        // The shutdown interrupts the parent, which then runs again. An exception from this call would fail it instead.
+    private Step waitForNode(ClusterView view, List<Node> capableNodes) {
+        // On a stopping node, a nested call waits until the shutdown interrupts the calling task, which can then run
+        // again elsewhere. An exception from this call would make the calling task fail instead.
         boolean untilInterrupted = depth > 0 && view.self().state() == NodeState.DRAINING && view.isJoined();
         Optional<String> reasonNotToWait = task.role() == Role.MASTER && !untilInterrupted
                 ? environment.masterWaitPolicy().reasonNotToWait(view)
@@ -410,27 +422,29 @@ final class Execution {
                     task.name(),
                     taskId));
         }
-        boolean noCandidate = capable.isEmpty();
+        boolean noCandidate = capableNodes.isEmpty();
         if (noCandidate) {
-            onlyBusy = false;
+            allNodesOnlyBusy = false;
         }
         // If the nodes are only busy, a top-level call waits until its deadline.
         // For any other obstacle, the call waits as long as for an election.
-        long waitLimit = onlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
-        boolean unlimited = onlyBusy ? depth == 0 : untilInterrupted;
+        long waitLimit = allNodesOnlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
+        boolean unlimited = allNodesOnlyBusy ? depth == 0 : untilInterrupted;
         long until = unlimited || attemptDeadline - waitLimit < 0 ? attemptDeadline : waitLimit;
         if (until - now <= 0) {
             return failUndispatched(notAcceptedError(view, noCandidate, Duration.ofNanos(now - searchingSince)));
         }
-        skipped = Set.of();
+        skippedNodes = Set.of();
         if (view != lastRoundView) {
             // The cluster has changed, so a node such as a new master may be ready soon. Reset the backoff.
             rounds = 0;
         }
         Duration pause = Duration.ofNanos(until - now);
         if (!noCandidate) {
-            long busyNanos =
-                    capable.stream().mapToLong(this::remainingBusyNanos).min().orElse(0);
+            long busyNanos = capableNodes.stream()
+                    .mapToLong(this::remainingBusyNanos)
+                    .min()
+                    .orElse(0);
             pause = Durations.max(roundPause(), Duration.ofNanos(busyNanos));
         }
         rounds++;
@@ -443,15 +457,16 @@ final class Execution {
     }
 
     /**
-     * Waits longer while a node restarts: the only worker of a two-node cluster may need more time than an election.
+     * Returns the time at which the call stops waiting for a node. The wait is longer after a member has stopped
+     * gracefully, because the only worker of a two-node cluster may need more time to restart than an election takes.
      */
     private long endOfWaitForNode(ClusterView view) {
         long wait = environment.electionWait().toNanos();
-        Long stop = environment.lastStop().get();
-        if (stop == null || task.role() == Role.MASTER || view.self().state() == NodeState.DRAINING) {
+        Long lastStopNanos = environment.lastStop().get();
+        if (lastStopNanos == null || task.role() == Role.MASTER || view.self().state() == NodeState.DRAINING) {
             return searchingSince + wait;
         }
-        return searchingSince + Math.max(wait, stop + RESTART_WAITS * wait - searchingSince);
+        return searchingSince + Math.max(wait, lastStopNanos + RESTART_WAITS * wait - searchingSince);
     }
 
     private Duration roundPause() {
@@ -481,7 +496,7 @@ final class Execution {
                 : "no node accepted the call. Last reason: " + lastObstacle + ".";
         String why = "Task " + task + " (" + taskId + ") was not executed: " + reason + " Waited "
                 + Durations.format(waited) + ".";
-        if (onlyBusy) {
+        if (allNodesOnlyBusy) {
             return new TaskRejectedException(
                     depth == 0
                             ? why
@@ -495,34 +510,36 @@ final class Execution {
                 : new NoNodeAvailableException(why, task.name(), taskId);
     }
 
-    private Step nextQueryStep(OutcomeQuery pending) {
+    private Step nextQueryStep(OutcomeQuery pendingQuery) {
         ClusterView view = environment.view().get();
         if (environment.stopped().getAsBoolean()) {
-            return abandonQuery(pending, "this node has stopped");
+            return abandonQuery(pendingQuery, "this node has stopped");
         }
-        if (view.members().stream().noneMatch(pending.node()::isSameProcessAs)) {
-            return abandonQuery(pending, "the node has left the cluster");
+        if (view.members().stream().noneMatch(pendingQuery.node()::isSameProcessAs)) {
+            return abandonQuery(pendingQuery, "the node has left the cluster");
         }
         if (attemptDeadline - now <= 0) {
-            return abandonQuery(pending, "the attempt timed out");
+            return abandonQuery(pendingQuery, "the attempt timed out");
         }
         return pauseUntil - now > 0
                 ? new Step.Wait(view.changed(), Duration.ofNanos(pauseUntil - now), null)
                 : new Step.QueryOutcome(
-                        pending.node(), pending.attempt(), pending.unknown().callId());
+                        pendingQuery.node(),
+                        pendingQuery.attempt(),
+                        pendingQuery.unknown().callId());
     }
 
     /** Stops querying, and continues with the unknown outcome. */
-    private Step abandonQuery(OutcomeQuery pending, String reason) {
+    private Step abandonQuery(OutcomeQuery pendingQuery, String reason) {
         query = null;
         pauseUntil = now;
-        decide(pending.node(), stillUnknown(pending, reason));
+        decide(pendingQuery.node(), stillUnknown(pendingQuery, reason));
         return next();
     }
 
-    private static Outcome.Unknown stillUnknown(OutcomeQuery pending, String reason) {
+    private static Outcome.Unknown stillUnknown(OutcomeQuery pendingQuery, String reason) {
         return new Outcome.Unknown(
-                pending.unknown().reason() + "; the outcome could not be queried afterwards: " + reason, false);
+                pendingQuery.unknown().reason() + "; the outcome could not be queried afterwards: " + reason, false);
     }
 
     /**
@@ -530,35 +547,35 @@ final class Execution {
      * health.
      */
     void abandon() {
-        CurrentAttempt active = current;
-        if (active != null) {
-            current = null;
+        CurrentAttempt finishedAttempt = currentAttempt;
+        if (finishedAttempt != null) {
+            currentAttempt = null;
             readClock();
-            active.permit().abandon();
-            active.observed().finished(new Outcome.Cancelled(), now - active.sinceNanos());
+            finishedAttempt.permit().abandon();
+            finishedAttempt.observed().finished(new Outcome.Cancelled(), now - finishedAttempt.sinceNanos());
         }
-        if (end == null && !abandoned) {
+        if (finalStep == null && !abandoned) {
             abandoned = true;
             readClock();
-            observed.finished(CallResult.CANCELLED, null, tookNanos());
+            callObserver.finished(CallResult.CANCELLED, null, tookNanos());
         }
     }
 
-    private void end(Step last, CallResult ending, @Nullable Throwable error) {
-        end = last;
+    private void end(Step lastStep, CallResult result, @Nullable Throwable error) {
+        finalStep = lastStep;
         if (!abandoned) {
-            observed.finished(ending, error, tookNanos());
+            callObserver.finished(result, error, tookNanos());
         }
     }
 
     /** Processes the outcome of the last {@link Step.SendAttempt} or {@link Step.QueryOutcome}. */
     void onOutcome(Node node, Outcome outcome) {
         readClock();
-        CurrentAttempt active = current;
-        if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && active != null) {
+        CurrentAttempt finishedAttempt = currentAttempt;
+        if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && finishedAttempt != null) {
             query = new OutcomeQuery(
                     node,
-                    active.attempt(),
+                    finishedAttempt.attempt(),
                     unknown,
                     now + queryTimeout(node, unknown).toNanos());
         } else if (query == null) {
@@ -573,9 +590,9 @@ final class Execution {
      * retry is faster than waiting for a reconnect.
      */
     private Duration queryTimeout(Node node, Outcome.Unknown unknown) {
-        boolean another = isRerun(unknown)
+        boolean mayRetry = isRerun(unknown)
                 || retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown));
-        return another ? Duration.ZERO : QUERY_TIMEOUT;
+        return mayRetry ? Duration.ZERO : QUERY_TIMEOUT;
     }
 
     /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
@@ -594,29 +611,29 @@ final class Execution {
         return (unknown.timedOut() || task.onNodeLoss() == NodeLoss.RERUN) && retry.covers(error);
     }
 
-    private void onQueryResult(OutcomeQuery pending, Outcome outcome) {
+    private void onQueryResult(OutcomeQuery pendingQuery, Outcome outcome) {
         long retryAt = now + QUERY_PAUSE.toNanos();
-        if (outcome instanceof Outcome.NotSent && pending.until() - retryAt >= 0) {
+        if (outcome instanceof Outcome.NotSent && pendingQuery.until() - retryAt >= 0) {
             pauseUntil = retryAt;
             return;
         }
         query = null;
         if (outcome instanceof Outcome.NotSent notSent) {
-            decide(pending.node(), stillUnknown(pending, notSent.reason()));
+            decide(pendingQuery.node(), stillUnknown(pendingQuery, notSent.reason()));
         } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.LOST) {
-            decide(pending.node(), stillUnknown(pending, unknown.reason()));
+            decide(pendingQuery.node(), stillUnknown(pendingQuery, unknown.reason()));
         } else {
-            decide(pending.node(), outcome);
+            decide(pendingQuery.node(), outcome);
         }
     }
 
     private void decide(Node node, Outcome outcome) {
-        CurrentAttempt active = current;
-        if (active != null) {
-            current = null;
-            active.permit().complete(outcome, now);
-            active.decision().recordOutcome(outcome);
-            active.observed().finished(outcome, now - active.sinceNanos());
+        CurrentAttempt finishedAttempt = currentAttempt;
+        if (finishedAttempt != null) {
+            currentAttempt = null;
+            finishedAttempt.permit().complete(outcome, now);
+            finishedAttempt.decision().recordOutcome(outcome);
+            finishedAttempt.observed().finished(outcome, now - finishedAttempt.sinceNanos());
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
@@ -639,7 +656,7 @@ final class Execution {
             skipNode(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {
             if (refused.refusal().isPermanent()) {
-                incapable = with(incapable, node);
+                incapableNodes = with(incapableNodes, node);
             }
             if (!refused.retryAfter().isZero()) {
                 if (busyUntil.isEmpty()) {
@@ -673,18 +690,18 @@ final class Execution {
     }
 
     private void skipNode(Node node, String obstacle, boolean busy) {
-        skipped = with(skipped, node);
+        skippedNodes = with(skippedNodes, node);
         lastObstacle = obstacle;
-        onlyBusy &= busy;
+        allNodesOnlyBusy &= busy;
     }
 
-    private void retryOrFail(Node node, Throwable error, CallResult ending, boolean covered, boolean withPause) {
+    private void retryOrFail(Node node, Throwable error, CallResult result, boolean isRetryable, boolean withPause) {
         attempts++;
-        lastResult = ending;
-        attempted = with(attempted, node);
+        lastResult = result;
+        attemptedNodes = with(attemptedNodes, node);
         Duration pause = withPause ? retry.pauseAfter(attempts - reruns) : Duration.ZERO;
-        if (!covered || !retry.allowsAnother(attempts - reruns) || callDeadline - now <= pause.toNanos()) {
-            end(new Step.Throw(error), ending, error);
+        if (!isRetryable || !retry.allowsAnother(attempts - reruns) || callDeadline - now <= pause.toNanos()) {
+            end(new Step.Throw(error), result, error);
             return;
         }
         if (withPause) {
@@ -756,8 +773,8 @@ final class Execution {
             suppress(lastError, error);
             thrown = lastError;
         }
-        Step last = new Step.Throw(thrown);
-        end(last, lastResult, thrown);
-        return last;
+        Step lastStep = new Step.Throw(thrown);
+        end(lastStep, lastResult, thrown);
+        return lastStep;
     }
 }

@@ -41,21 +41,23 @@ record Explainer(
     /** Returns the nodes that could accept a call now. Adds the reason for every other node to {@code excluded}. */
     private List<Node> candidates(
             ClusterView view, TaskDefinition task, @Nullable String key, Map<String, String> excluded) {
-        List<Node> open = new ArrayList<>();
+        List<Node> eligibleNodes = new ArrayList<>();
         for (Node node : view.members()) {
             String reason = task.offRole() != OffRole.FORWARD && !node.isSameProcessAs(view.self())
                     ? "the task has offRole = " + task.offRole() + ", so only the calling node may execute it"
                     : RoleRouter.exclusionReason(view, node, task, view.partition(task.group(), key));
             if (reason == null) {
-                open.add(node);
+                eligibleNodes.add(node);
             } else {
                 excluded.put(node.incarnation(), reason);
             }
         }
-        List<Node> allowed = healthGate.withoutForcedOpen(open);
-        List<Node> fit = healthGate.availableNodes(allowed);
-        List<Node> chosenFrom = fit.isEmpty() && !allowed.isEmpty() ? healthGate.fallbackNodes(allowed) : fit;
-        open.stream()
+        List<Node> allowedNodes = healthGate.withoutForcedOpen(eligibleNodes);
+        List<Node> healthyNodes = healthGate.availableNodes(allowedNodes);
+        List<Node> chosenFrom = healthyNodes.isEmpty() && !allowedNodes.isEmpty()
+                ? healthGate.fallbackNodes(allowedNodes)
+                : healthyNodes;
+        eligibleNodes.stream()
                 .filter(node -> !chosenFrom.contains(node))
                 .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node)));
         return chosenFrom;

@@ -11,14 +11,15 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
 /**
- * Extends Spring's {@code @Scheduled} processor to mark the thread while the scheduler fires a method. Only this mark
+ * Extends Spring's {@code @Scheduled} processor to mark the thread while the scheduler fires a method. A
+ * <em>firing</em> is a call that the scheduler makes because a scheduled time has come. Only this mark
  * distinguishes a firing from an ordinary call of the same method. Scheduling, listing and observing scheduled methods
  * work as in Spring.
  */
 public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor {
 
     /** The method that the scheduler is firing on this thread, until {@link #consumeFiring} is called. */
-    private static final ThreadLocal<@Nullable Method> FIRED = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Method> FIRED_METHOD = new ThreadLocal<>();
 
     @Override
     protected Runnable createRunnable(Object target, Method method, @Nullable String qualifier) {
@@ -27,11 +28,11 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
 
     /** Returns whether the current thread is running a {@code @Scheduled} firing. */
     static boolean isFiring() {
-        return FIRED.get() != null;
+        return FIRED_METHOD.get() != null;
     }
 
     static boolean isFiring(TaskDefinition task) {
-        return task.scheduled() && task.method().equals(FIRED.get());
+        return task.scheduled() && task.method().equals(FIRED_METHOD.get());
     }
 
     /**
@@ -42,7 +43,7 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         if (!isFiring(task)) {
             return null;
         }
-        FIRED.remove();
+        FIRED_METHOD.remove();
         return ScheduledTimes.scheduledTime(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
     }
 
@@ -51,27 +52,27 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
      */
     private static final class Firing extends ScheduledMethodRunnable {
 
-        private final ScheduledMethodRunnable spring;
-        private final Method declared;
+        private final ScheduledMethodRunnable springRunnable;
+        private final Method declaredMethod;
 
-        Firing(ScheduledMethodRunnable spring, Method declared) {
-            super(spring.getTarget(), spring.getMethod());
-            this.spring = spring;
-            this.declared = declared;
+        Firing(ScheduledMethodRunnable springRunnable, Method declaredMethod) {
+            super(springRunnable.getTarget(), springRunnable.getMethod());
+            this.springRunnable = springRunnable;
+            this.declaredMethod = declaredMethod;
         }
 
         @Override
         public @Nullable String getQualifier() {
-            return spring.getQualifier();
+            return springRunnable.getQualifier();
         }
 
         @Override
         public void run() {
-            FIRED.set(declared);
+            FIRED_METHOD.set(declaredMethod);
             try {
-                spring.run();
+                springRunnable.run();
             } finally {
-                FIRED.remove();
+                FIRED_METHOD.remove();
             }
         }
     }

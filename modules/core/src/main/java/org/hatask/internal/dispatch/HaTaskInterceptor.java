@@ -40,7 +40,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
     /** The tasks for which the warning about direct use of Spring's {@code TaskScheduler} has been logged. */
-    private final Set<String> manuallyScheduled = ConcurrentHashMap.newKeySet();
+    private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
 
     /**
      * The services that the interceptor needs. They are looked up at the first call, because beans are proxied before
@@ -77,9 +77,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             return dispatch(task, invocation, ha);
         }
         // The subscription may happen on another thread than the call of the method.
-        int assembledAt = Nesting.depthOfNextCall();
+        int depthAtAssembly = Nesting.depthOfNextCall();
         return Mono.deferContextual(context -> Nesting.continueAt(
-                Math.max(assembledAt, context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
+                Math.max(
+                        depthAtAssembly,
+                        context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
                 () -> dispatchAsMono(task, invocation, ha)));
     }
 
@@ -101,7 +103,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             }
             return fire(task, invocation, ha);
         }
-        if (isManuallyScheduled(ha) && manuallyScheduled.add(task.name())) {
+        if (isManuallyScheduled(ha) && warnedTasks.add(task.name())) {
             log.warn(
                     "Task {} is called by Spring's TaskScheduler, so it runs once for every node that schedules it."
                             + " Use HaSchedules to run the task once per cluster",
@@ -186,7 +188,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         Object target = invocation.getThis();
         Class<?> type = target != null
                 ? target.getClass()
-                : invocation instanceof ProxyMethodInvocation own ? AopUtils.getTargetClass(own.getProxy()) : null;
+                : invocation instanceof ProxyMethodInvocation proxyInvocation
+                        ? AopUtils.getTargetClass(proxyInvocation.getProxy())
+                        : null;
         TaskDefinition task = tasks.get(AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
         // The target of a repository proxy may be a class that does not implement the repository's interface.
         return task != null ? task : tasks.get(invocation.getMethod());

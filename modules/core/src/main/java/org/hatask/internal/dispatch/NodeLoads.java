@@ -70,15 +70,15 @@ public final class NodeLoads implements ReportListener {
 
     /** A report may list only some of the running tasks, so the listed tasks are treated as a sample. */
     private double foreignLoad(NodeReport report) {
-        int named = report.running().size();
-        if (named == 0) {
+        int listedCount = report.running().size();
+        if (listedCount == 0) {
             return report.inFlight();
         }
-        String ours = TaskIds.prefix(self.get().incarnation());
-        long own = report.running().stream()
-                .filter(task -> task.taskId().startsWith(ours))
+        String ownIdPrefix = TaskIds.prefix(self.get().incarnation());
+        long ownCount = report.running().stream()
+                .filter(task -> task.taskId().startsWith(ownIdPrefix))
                 .count();
-        return Math.max(0, report.inFlight() * (1 - (double) own / named));
+        return Math.max(0, report.inFlight() * (1 - (double) ownCount / listedCount));
     }
 
     /** Returns the estimated number of tasks in flight on the node. */
@@ -86,8 +86,8 @@ public final class NodeLoads implements ReportListener {
         if (node.isSameProcessAs(self.get())) {
             return localInFlight.getAsInt();
         }
-        AtomicInteger own = ownCalls.get(node.incarnation());
-        return (own == null ? 0 : own.get()) + foreignLoad(foreignLoads.get(node.incarnation()));
+        AtomicInteger ownCount = ownCalls.get(node.incarnation());
+        return (ownCount == null ? 0 : ownCount.get()) + foreignLoad(foreignLoads.get(node.incarnation()));
     }
 
     private double foreignLoad(@Nullable ForeignLoad others) {

@@ -26,8 +26,8 @@ public final class RetryBudget {
     private final double perSecond;
     private final LongSupplier nanoTime;
     private final LongAdder calls = new LongAdder();
-    private final LongAdder denied = new LongAdder();
-    private final AtomicLong warnedNanos;
+    private final LongAdder deniedRetries = new LongAdder();
+    private final AtomicLong nextWarningNanos;
     private long countedCalls;
     private long countedNanos;
     private double earnedByCalls;
@@ -42,7 +42,7 @@ public final class RetryBudget {
         this.perSecond = perSecond;
         this.nanoTime = nanoTime;
         this.countedNanos = nanoTime.getAsLong();
-        this.warnedNanos = new AtomicLong(countedNanos);
+        this.nextWarningNanos = new AtomicLong(countedNanos);
         this.earnedByTime = perSecond;
     }
 
@@ -87,45 +87,45 @@ public final class RetryBudget {
         if (acquireNow()) {
             return Duration.ZERO;
         }
-        double missing = 1 - earnedByCalls - earnedByTime;
-        if (perSecond == 0 || missing / perSecond > atMost.toNanos() / 1e9) {
+        double missingCredit = 1 - earnedByCalls - earnedByTime;
+        if (perSecond == 0 || missingCredit / perSecond > atMost.toNanos() / 1e9) {
             return Duration.ofNanos(-1);
         }
         earnedByTime -= 1 - earnedByCalls;
         earnedByCalls = 0;
-        return Duration.ofNanos((long) Math.ceil(missing / perSecond * 1e9));
+        return Duration.ofNanos((long) Math.ceil(missingCredit / perSecond * 1e9));
     }
 
     private void deny() {
-        denied.increment();
+        deniedRetries.increment();
         long now = nanoTime.getAsLong();
-        long last = warnedNanos.get();
-        if (now - last >= 0 && warnedNanos.compareAndSet(last, now + WARNING_PAUSE_NANOS)) {
+        long warningDue = nextWarningNanos.get();
+        if (now - warningDue >= 0 && nextWarningNanos.compareAndSet(warningDue, now + WARNING_PAUSE_NANOS)) {
             log.warn(
                     "The retry budget of this node ({}) is exhausted because many calls are failing; {} retries"
                             + " were denied since startup. A call whose retry is denied fails with its last error."
                             + " See /actuator/ha/tasks for the failing tasks",
                     this,
-                    denied.sum());
+                    deniedRetries.sum());
         }
     }
 
     private void refill() {
         long now = nanoTime.getAsLong();
         double seconds = Math.max(0, now - countedNanos) / 1e9;
-        long called = calls.sum();
+        long totalCalls = calls.sum();
         double decay = seconds / DECAY_SECONDS;
-        double left = Math.exp(-decay);
-        double kept = decay < 1e-6 ? 1 : (1 - left) / decay;
-        earnedByCalls = earnedByCalls * left + share * (called - countedCalls) * kept;
+        double remainingFraction = Math.exp(-decay);
+        double newCreditFraction = decay < 1e-6 ? 1 : (1 - remainingFraction) / decay;
+        earnedByCalls = earnedByCalls * remainingFraction + share * (totalCalls - countedCalls) * newCreditFraction;
         earnedByTime = Math.min(perSecond, earnedByTime + perSecond * seconds);
-        countedCalls = called;
+        countedCalls = totalCalls;
         countedNanos = now;
     }
 
     /** Returns how many retries were denied since startup. */
     public long denied() {
-        return denied.sum();
+        return deniedRetries.sum();
     }
 
     /** Returns how many retries the budget allows now. */

@@ -98,17 +98,17 @@ public final class RoleRouter {
 
     /** Returns the same list if all nodes match. That is the usual case, and avoids an allocation in every call. */
     static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
-        List<Node> kept = null;
+        List<Node> matchingNodes = null;
         for (int i = 0; i < nodes.size(); i++) {
             Node node = nodes.get(i);
-            boolean keeps = condition.test(node);
-            if (!keeps && kept == null) {
-                kept = new ArrayList<>(nodes.subList(0, i));
-            } else if (keeps && kept != null) {
-                kept.add(node);
+            boolean matches = condition.test(node);
+            if (!matches && matchingNodes == null) {
+                matchingNodes = new ArrayList<>(nodes.subList(0, i));
+            } else if (matches && matchingNodes != null) {
+                matchingNodes.add(node);
             }
         }
-        return kept == null ? nodes : kept;
+        return matchingNodes == null ? nodes : matchingNodes;
     }
 
     /** Describes why candidates are incompatible with the task. Returns an empty string if all are compatible. */

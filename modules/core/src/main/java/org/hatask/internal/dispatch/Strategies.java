@@ -46,8 +46,10 @@ public final class Strategies {
 
     /** Chooses one of the candidates. The list must not be empty. */
     Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
-        List<Node> near = inZone(balance, candidates);
-        return near.size() == 1 ? near.get(0) : strategy(balance).choose(task, key, near);
+        List<Node> preferredNodes = inZone(balance, candidates);
+        return preferredNodes.size() == 1
+                ? preferredNodes.get(0)
+                : strategy(balance).choose(task, key, preferredNodes);
     }
 
     /** Returns the candidates in the preferred zone, or all candidates if that zone has none. */
@@ -56,8 +58,8 @@ public final class Strategies {
         if (zone == null) {
             return candidates;
         }
-        List<Node> near = RoleRouter.filter(candidates, node -> zone.equals(node.zone()));
-        return near.isEmpty() ? candidates : near;
+        List<Node> preferredNodes = RoleRouter.filter(candidates, node -> zone.equals(node.zone()));
+        return preferredNodes.isEmpty() ? candidates : preferredNodes;
     }
 
     /** Returns the zone that is preferred with this strategy, or null. */
@@ -67,11 +69,11 @@ public final class Strategies {
 
     /** Returns the current scores of the candidates, for the explain endpoint. */
     Ranking rank(Balance balance, @Nullable String key, List<Node> candidates) {
-        List<Node> near = inZone(balance, candidates);
-        Strategy.Scores scores = strategy(balance).scores(key, near);
+        List<Node> preferredNodes = inZone(balance, candidates);
+        Strategy.Scores scores = strategy(balance).scores(key, preferredNodes);
         List<Ranking.Rank> ranks = new ArrayList<>();
         for (Node node : candidates) {
-            int index = near.indexOf(node);
+            int index = preferredNodes.indexOf(node);
             ranks.add(
                     index >= 0
                             ? new Ranking.Rank(node, scores.values().get(index), null)

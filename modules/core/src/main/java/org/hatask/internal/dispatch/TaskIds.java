@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class TaskIds {
 
     private final String prefix;
-    private final AtomicLong last = new AtomicLong();
+    private final AtomicLong lastNumber = new AtomicLong();
 
     /** @param incarnation the incarnation of this node */
     TaskIds(String incarnation) {
@@ -18,7 +18,7 @@ final class TaskIds {
 
     String next() {
         // Faster than the + operator, whose StringBuilder would grow and be copied in every call.
-        return prefix.concat(Long.toString(last.incrementAndGet()));
+        return prefix.concat(Long.toString(lastNumber.incrementAndGet()));
     }
 
     /** Returns the prefix of all ids that this incarnation generates. */

@@ -15,18 +15,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskStatistics {
 
-    private static final int KEPT = 1024;
+    private static final int MAX_DURATIONS = 1024;
 
-    /** The call rate is measured over the last one to two windows. */
+    /**
+     * The length of a window, which is a period in which calls are counted. The call rate covers the current window and
+     * the previous one.
+     */
     private static final long WINDOW_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final LongAdder calls = new LongAdder();
     private final LongAdder failures = new LongAdder();
     private final LongAdder retries = new LongAdder();
-    private final RecentDurations last = new RecentDurations(KEPT);
-    private final Map<CompletableFuture<?>, Step.Obstacle> obstacles = new ConcurrentHashMap<>();
+    private final RecentDurations recentDurations = new RecentDurations(MAX_DURATIONS);
 
-    /** A finishing call starts the next window, so no timer is needed. Racing calls write almost the same value. */
+    /** Why each blocked call is waiting for a node, by the future that ends the wait. */
+    private final Map<CompletableFuture<?>, Step.Obstacle> obstaclesByWait = new ConcurrentHashMap<>();
+
+    /**
+     * A finishing call starts the next window, so no timer is needed. Concurrent calls may overwrite each other, which
+     * is harmless because they write almost the same value.
+     */
     private volatile @Nullable RateWindows windows;
 
     private record RateWindow(long beginNanos, long callsBefore) {}
@@ -34,10 +42,10 @@ public final class TaskStatistics {
     private record RateWindows(RateWindow previous, RateWindow current) {}
 
     void recordCall(long now, long tookNanos, boolean failed, int attempts) {
-        RateWindows known = windows;
-        if (known == null || now - known.current().beginNanos() >= WINDOW_NANOS) {
+        RateWindows rateWindows = windows;
+        if (rateWindows == null || now - rateWindows.current().beginNanos() >= WINDOW_NANOS) {
             RateWindow next = new RateWindow(now, calls.sum());
-            windows = new RateWindows(known == null ? next : known.current(), next);
+            windows = new RateWindows(rateWindows == null ? next : rateWindows.current(), next);
         }
         calls.increment();
         if (failed) {
@@ -46,21 +54,22 @@ public final class TaskStatistics {
         if (attempts > 1) {
             retries.add(attempts - 1L);
         }
-        last.add(tookNanos);
+        recentDurations.add(tookNanos);
     }
 
     /** Counts a call as waiting for a node until {@code woken} completes. */
-    void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> woken) {
-        obstacles.put(woken, obstacle);
-        woken.whenComplete((done, error) -> obstacles.remove(woken));
+    void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> endOfWait) {
+        obstaclesByWait.put(endOfWait, obstacle);
+        endOfWait.whenComplete((done, error) -> obstaclesByWait.remove(endOfWait));
     }
 
     Snapshot snapshot(long now) {
-        RecentDurations.SortedDurations durations = last.sorted();
-        BlockedCalls blocked = obstacles.values().stream()
+        RecentDurations.SortedDurations durations = recentDurations.sorted();
+        BlockedCalls blocked = obstaclesByWait.values().stream()
                 .max(Comparator.comparingLong(obstacle -> now - obstacle.sinceNanos()))
                 .map(oldest -> new BlockedCalls(
-                        Math.max(1, obstacles.size()),
+                        // The oldest call may have stopped waiting since it was found.
+                        Math.max(1, obstaclesByWait.size()),
                         Duration.ofNanos(now - oldest.sinceNanos()),
                         oldest.reason().get()))
                 .orElse(null);
@@ -76,13 +85,17 @@ public final class TaskStatistics {
     }
 
     private double perSecond(long now) {
-        RateWindows known = windows;
-        if (known == null) {
+        RateWindows rateWindows = windows;
+        if (rateWindows == null) {
             return 0;
         }
-        RateWindow first = now - known.previous().beginNanos() <= 2 * WINDOW_NANOS ? known.previous() : known.current();
-        long age = now - first.beginNanos();
-        return age > 2 * WINDOW_NANOS ? 0 : (calls.sum() - first.callsBefore()) * 1e9 / Math.max(age, WINDOW_NANOS);
+        RateWindow oldestWindow = now - rateWindows.previous().beginNanos() <= 2 * WINDOW_NANOS
+                ? rateWindows.previous()
+                : rateWindows.current();
+        long age = now - oldestWindow.beginNanos();
+        return age > 2 * WINDOW_NANOS
+                ? 0
+                : (calls.sum() - oldestWindow.callsBefore()) * 1e9 / Math.max(age, WINDOW_NANOS);
     }
 
     /**

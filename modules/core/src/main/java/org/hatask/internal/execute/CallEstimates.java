@@ -36,7 +36,7 @@ final class CallEstimates {
         }
     }
 
-    private final Set<RunningAttempt> running;
+    private final Set<RunningAttempt> runningAttempts;
     private final Function<String, @Nullable RecentDurations> durations;
     private final Duration defaultDuration;
     private final Set<CallKey> quickCalls = ConcurrentHashMap.newKeySet();
@@ -46,23 +46,23 @@ final class CallEstimates {
      * The longest slow attempt of each task during the drain. Many quick calls would evict this value from the recent
      * durations.
      */
-    private final Map<String, Duration> slowTasks = new ConcurrentHashMap<>();
+    private final Map<String, Duration> longestSlowDurations = new ConcurrentHashMap<>();
 
     /** The attempts that were running when the drain started. */
-    private final Set<RunningAttempt> initial;
+    private final Set<RunningAttempt> initialAttempts;
 
     /** The tasks with a slow attempt that started during the drain. Further slow calls of these tasks are likely. */
-    private final Set<String> slowAgain = ConcurrentHashMap.newKeySet();
+    private final Set<String> repeatedlySlowTasks = ConcurrentHashMap.newKeySet();
 
     /** @param defaultDuration the duration to assume for a task that has never succeeded on this node */
     CallEstimates(
-            Set<RunningAttempt> running,
+            Set<RunningAttempt> runningAttempts,
             Function<String, @Nullable RecentDurations> durations,
             Duration defaultDuration) {
-        this.running = running;
+        this.runningAttempts = runningAttempts;
         this.durations = durations;
         this.defaultDuration = defaultDuration;
-        this.initial = Set.copyOf(running);
+        this.initialAttempts = Set.copyOf(runningAttempts);
     }
 
     void recordSuccess(RunningAttempt attempt, Duration took) {
@@ -75,34 +75,38 @@ final class CallEstimates {
 
     private void markSlow(RunningAttempt attempt, Duration took) {
         slowCalls.add(CallKey.of(attempt));
-        slowTasks.merge(attempt.taskName(), took, Durations::max);
-        if (!initial.contains(attempt)) {
-            slowAgain.add(attempt.taskName());
+        longestSlowDurations.merge(attempt.taskName(), took, Durations::max);
+        if (!initialAttempts.contains(attempt)) {
+            repeatedlySlowTasks.add(attempt.taskName());
         }
     }
 
     Estimate estimate(RunningAttempt attempt) {
         CallKey call = CallKey.of(attempt);
-        List<RunningAttempt> slow = running.stream()
+        List<RunningAttempt> slowAttempts = runningAttempts.stream()
                 .filter(entry -> entry.taskName().equals(call.task())
                         && entry.runningFor().compareTo(QUICK) >= 0)
                 .toList();
-        slow.forEach(entry -> markSlow(entry, entry.runningFor()));
-        if (slowTasks.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
+        slowAttempts.forEach(entry -> markSlow(entry, entry.runningFor()));
+        if (longestSlowDurations.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
             return new Estimate(QUICK, true);
         }
-        RecentDurations last = durations.apply(call.task());
-        Duration finished = last == null ? null : last.sorted().percentile(100);
+        RecentDurations recentDurations = durations.apply(call.task());
+        Duration longestFinished =
+                recentDurations == null ? null : recentDurations.sorted().percentile(100);
         // One long attempt must not block the calls of a task that is usually quick.
-        Duration median = last == null ? null : last.sorted().percentile(50);
-        Duration longest = median != null && median.compareTo(QUICK) < 0 && !slowAgain.contains(call.task())
+        Duration median =
+                recentDurations == null ? null : recentDurations.sorted().percentile(50);
+        Duration longest = median != null && median.compareTo(QUICK) < 0 && !repeatedlySlowTasks.contains(call.task())
                 ? median
                 : Durations.max(
-                        finished == null ? defaultDuration : finished,
-                        slowTasks.getOrDefault(call.task(), Duration.ZERO));
+                        longestFinished == null ? defaultDuration : longestFinished,
+                        longestSlowDurations.getOrDefault(call.task(), Duration.ZERO));
         // The first call of a task is often slow only because the JVM is cold.
-        boolean quickBefore = last == null || last.count() < 2 || last.newest().compareTo(QUICK) < 0;
-        return new Estimate(longest, slow.isEmpty() && quickBefore);
+        boolean quickBefore = recentDurations == null
+                || recentDurations.count() < 2
+                || recentDurations.newest().compareTo(QUICK) < 0;
+        return new Estimate(longest, slowAttempts.isEmpty() && quickBefore);
     }
 
     /**
@@ -110,7 +114,7 @@ final class CallEstimates {
      */
     @Nullable
     Duration usualDuration(String task) {
-        RecentDurations last = durations.apply(task);
-        return last == null ? null : last.sorted().percentile(90);
+        RecentDurations recentDurations = durations.apply(task);
+        return recentDurations == null ? null : recentDurations.sorted().percentile(90);
     }
 }

@@ -4,8 +4,8 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies two observers. Finish events go to the second observer first, so that scopes on a thread close in reverse
- * order.
+ * Forwards all events to two observers; {@link TaskObserver} explains calls, attempts and runs. Finish events go to the
+ * second observer first, so that thread-bound tracing scopes close in the reverse order of opening.
  */
 record CompositeObserver(TaskObserver first, TaskObserver second) implements TaskObserver {
 
@@ -18,14 +18,14 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
         }
         return new CallObserver() {
             @Override
-            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-                return both(outer.attemptStarted(node, attempt, here), inner.attemptStarted(node, attempt, here));
+            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
+                return both(outer.attemptStarted(node, attempt, isLocal), inner.attemptStarted(node, attempt, isLocal));
             }
 
             @Override
-            public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
-                inner.finished(ending, error, tookNanos);
-                outer.finished(ending, error, tookNanos);
+            public void finished(CallResult result, @Nullable Throwable error, long tookNanos) {
+                inner.finished(result, error, tookNanos);
+                outer.finished(result, error, tookNanos);
             }
         };
     }

@@ -23,14 +23,14 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
     private static final int HOURS_FIELD = 2;
 
     /** Caches parsed expressions, because counting missed runs evaluates one expression thousands of times. */
-    private static final ConcurrentLruCache<String, ParsedCron> PARSED =
+    private static final ConcurrentLruCache<String, ParsedCron> PARSED_EXPRESSIONS =
             new ConcurrentLruCache<>(256, text -> new ParsedCron(CronExpression.parse(text), hasWildcardHours(text)));
 
     private record ParsedCron(CronExpression cron, boolean wildcardHours) {}
 
     /** Throws an {@link IllegalArgumentException} if the text is not a cron expression. */
     public static void check(String expression) {
-        PARSED.get(expression);
+        PARSED_EXPRESSIONS.get(expression);
     }
 
     /**
@@ -40,7 +40,7 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
      * @throws IllegalArgumentException if the expression is not valid
      */
     public @Nullable ZonedDateTime next(ZonedDateTime after) {
-        ParsedCron parsed = PARSED.get(expression);
+        ParsedCron parsed = PARSED_EXPRESSIONS.get(expression);
         CronExpression cron = parsed.cron();
         ZonedDateTime local = zone == null ? after : after.withZoneSameInstant(zone);
         if (parsed.wildcardHours()) {

@@ -44,8 +44,9 @@ final class DeadlockDetector {
             List.of("jdk.internal.net.http.", "org.springframework.http.client.");
 
     /**
-     * How many checks a pool must stay exhausted before a task fails whose caller is not one of the holders. That
-     * caller may be a transaction on another node, but the holders may also just wait for slow tasks.
+     * A holder is a caller that holds a pooled connection while it waits for a task. If the caller of a blocked task is
+     * not a holder on this node, a deadlock is not proven: the caller may hold a connection on another node, or the
+     * holders may just wait for slow tasks. Such a task fails only after the pool was exhausted for this many checks.
      */
     private static final int UNPROVEN_CHECKS = 6;
 
@@ -131,20 +132,20 @@ final class DeadlockDetector {
     }
 
     private void checkConnections(Collection<RunningAttempt> running) {
-        Set<OpenCall> before = previousHolders;
+        Set<OpenCall> earlierHolders = previousHolders;
         Set<OpenCall> holders = holdersOfExhaustedPools();
         previousHolders = holders;
-        stalledChecks = holders.isEmpty() || !holders.equals(before) ? 0 : stalledChecks + 1;
+        stalledChecks = holders.isEmpty() || !holders.equals(earlierHolders) ? 0 : stalledChecks + 1;
         alertChecks = Math.max(0, alertChecks - 1);
         if (stalledChecks == 0) {
             return;
         }
-        List<Thread> holding = holders.stream().map(call -> call.caller).toList();
+        List<Thread> holderThreads = holders.stream().map(call -> call.caller).toList();
         for (RunningAttempt attempt : running) {
             Thread thread = attempt.thread();
-            boolean awaited = (stalledChecks >= UNPROVEN_CHECKS || alertChecks > 0) && !attempt.isDurable()
-                    || attempt.blockedCallers().stream().anyMatch(holding::contains);
-            if (thread != null && awaited && isWaitingForConnection(thread)) {
+            boolean mayBlockHolder = (stalledChecks >= UNPROVEN_CHECKS || alertChecks > 0) && !attempt.isDurable()
+                    || attempt.blockedCallers().stream().anyMatch(holderThreads::contains);
+            if (thread != null && mayBlockHolder && isWaitingForConnection(thread)) {
                 alertChecks = UNPROVEN_CHECKS;
                 attempt.stopDeadlocked(
                         "the task waits for a database connection, and all connections of the pool are held by"
@@ -167,17 +168,17 @@ final class DeadlockDetector {
                     key -> byResource.computeIfAbsent(key, k -> new HashSet<>()).add(call));
         }
         Set<OpenCall> holders = new HashSet<>();
-        byResource.forEach((resource, open) -> {
+        byResource.forEach((resource, resourceHolders) -> {
             Integer size = poolSize(resource);
             if (size != null
-                    && open.size() >= size
-                    && open.stream()
+                    && resourceHolders.size() >= size
+                    && resourceHolders.stream()
                                     .map(call -> call.caller)
                                     .distinct()
                                     .filter(DeadlockDetector::isJoining)
                                     .count()
                             >= size) {
-                holders.addAll(open);
+                holders.addAll(resourceHolders);
             }
         });
         return holders;

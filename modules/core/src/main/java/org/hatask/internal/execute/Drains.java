@@ -19,9 +19,15 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Drain}s of one executor: one for each partition that is being handed over, and one for the shutdown of the
- * node. Decides which attempts may start meanwhile. {@code MASTER} attempts belong to the drain of their partition, all
- * others to the node's. Thread-safe.
+ * Owns the {@link Drain}s of one executor, and decides which attempts may start while they are in progress. There is
+ * one drain for each partition that is being handed over, and one for the shutdown of the node. A {@code MASTER}
+ * attempt belongs to the drain of its partition; all other attempts belong to the drain of the node.
+ *
+ * <p>A <em>stored</em> task is a durable task or a scheduled run from the task store. Such a task can wait in the
+ * store, so a drain usually refuses it. A <em>direct call</em> has a waiting caller, so a drain serves it if possible.
+ * A <em>successor</em> is another node that can take over as master.
+ *
+ * <p>Thread-safe.
  */
 public final class Drains {
 
@@ -29,7 +35,7 @@ public final class Drains {
      * The time limits of a drain.
      *
      * @param timeout how long running attempts may take before they are interrupted
-     * @param electionWait how long a held call waits before it fails
+     * @param electionWait how long a refused caller keeps trying before its call fails
      */
     public record DrainLimits(Duration timeout, Duration electionWait) {
 
@@ -38,7 +44,7 @@ public final class Drains {
             return timeout.plus(Drain.STOP_WAIT);
         }
 
-        /** Returns how long calls may be held only to spread partitions evenly. */
+        /** Returns how long new calls may be refused for a hand-over that only spreads the partitions more evenly. */
         public Duration rebalancingHold() {
             return Durations.min(Duration.ofSeconds(3), electionWait.dividedBy(3));
         }
@@ -66,21 +72,24 @@ public final class Drains {
 
     private record HandOver(long epoch, Drain drain) {}
 
-    /** @param initial the attempts that were running when the shutdown started */
-    private record Shutdown(DrainPeers peers, long deadline, Set<RunningAttempt> initial) {}
+    /** @param initialAttempts the attempts that were running when the shutdown started */
+    private record Shutdown(DrainPeers peers, long deadline, Set<RunningAttempt> initialAttempts) {}
 
-    private final Set<RunningAttempt> running;
+    private final Set<RunningAttempt> runningAttempts;
     private final Function<String, @Nullable RecentDurations> durations;
     private final LongSupplier nanoTime;
-    private final Set<Drain> active = ConcurrentHashMap.newKeySet();
+    private final Set<Drain> activeDrains = ConcurrentHashMap.newKeySet();
     private final Map<Partition, HandOver> handOvers = new ConcurrentHashMap<>();
     private volatile @Nullable Shutdown shutdown;
     private volatile @Nullable Drain nodeDrain;
     private volatile Set<String> awaitedTasks = Set.of();
     private volatile boolean closed;
 
-    Drains(Set<RunningAttempt> running, Function<String, @Nullable RecentDurations> durations, LongSupplier nanoTime) {
-        this.running = running;
+    Drains(
+            Set<RunningAttempt> runningAttempts,
+            Function<String, @Nullable RecentDurations> durations,
+            LongSupplier nanoTime) {
+        this.runningAttempts = runningAttempts;
         this.durations = durations;
         this.nanoTime = nanoTime;
     }
@@ -92,20 +101,21 @@ public final class Drains {
      *     the interrupt
      */
     public CompletableFuture<Boolean> shutDown(String nodeId, DrainLimits limits, DrainPeers peers) {
-        Set<RunningAttempt> initial = Set.copyOf(running);
-        Shutdown started =
-                new Shutdown(peers, nanoTime.getAsLong() + limits.timeout().toNanos(), initial);
-        shutdown = started;
-        // This node's own later calls are never refused, so waiting for them could last until the deadline.
-        Predicate<RunningAttempt> scope = entry -> !entry.isForMaster()
-                && (entry.isDurable()
-                        || initial.contains(entry)
-                        || !entry.details().callerNode().equals(nodeId));
+        Set<RunningAttempt> initialAttempts = Set.copyOf(runningAttempts);
+        Shutdown newShutdown =
+                new Shutdown(peers, nanoTime.getAsLong() + limits.timeout().toNanos(), initialAttempts);
+        shutdown = newShutdown;
+        // Direct calls that this node makes from now on are outside the scope. They are never refused (see nodeAdmits),
+        // so waiting for them could last until the deadline.
+        Predicate<RunningAttempt> scope = runningAttempt -> !runningAttempt.isForMaster()
+                && (runningAttempt.isDurable()
+                        || initialAttempts.contains(runningAttempt)
+                        || !runningAttempt.details().callerNode().equals(nodeId));
         Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
                 scope,
-                entry -> false,
-                () -> hasWork(started),
+                runningAttempt -> false,
+                () -> hasStoredOrInitialAttempts(newShutdown),
                 StopCause.SHUTDOWN,
                 limits.timeout(),
                 limits.longestHold()));
@@ -113,11 +123,12 @@ public final class Drains {
         return activate(drain);
     }
 
-    /** Returns whether a stored attempt is running, or an attempt from before the shutdown. */
-    private boolean hasWork(Shutdown current) {
-        return running.stream()
-                .anyMatch(entry -> (entry.isDurable() || current.initial().contains(entry))
-                        && !entry.ignoresStop(Drain.STOP_WAIT));
+    /** Returns whether a stored task, or an attempt from before the shutdown, is still running. */
+    private boolean hasStoredOrInitialAttempts(Shutdown currentShutdown) {
+        return runningAttempts.stream()
+                .anyMatch(runningAttempt -> (runningAttempt.isDurable()
+                                || currentShutdown.initialAttempts().contains(runningAttempt))
+                        && !runningAttempt.ignoresStop(Drain.STOP_WAIT));
     }
 
     /**
@@ -126,9 +137,10 @@ public final class Drains {
      * @return completes when the attempts have finished, with false if some ignore the interrupt
      */
     public CompletableFuture<Boolean> handOver(Partition partition, long epoch, DrainLimits limits) {
-        Shutdown current = shutdown;
-        Duration limit =
-                current == null ? limits.timeout() : Duration.ofNanos(current.deadline() - nanoTime.getAsLong());
+        Shutdown currentShutdown = shutdown;
+        Duration limit = currentShutdown == null
+                ? limits.timeout()
+                : Duration.ofNanos(currentShutdown.deadline() - nanoTime.getAsLong());
         return handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits);
     }
 
@@ -138,40 +150,46 @@ public final class Drains {
      * @return completes with true if the attempts have finished; after false, the partition admits attempts again
      */
     public CompletableFuture<Boolean> rebalance(Partition partition, long epoch, DrainLimits limits) {
-        return handOver(partition, epoch, null, limits.rebalancingHold(), limits)
-                .thenApply(idle -> {
-                    if (!idle) {
+        StopCause neverInterrupt = null;
+        return handOver(partition, epoch, neverInterrupt, limits.rebalancingHold(), limits)
+                .thenApply(allFinished -> {
+                    if (!allFinished) {
                         removeHandOver(partition, epoch);
                     }
-                    return idle;
+                    return allFinished;
                 });
     }
 
     private CompletableFuture<Boolean> handOver(
-            Partition partition, long epoch, @Nullable StopCause stop, Duration limit, DrainLimits limits) {
+            Partition partition, long epoch, @Nullable StopCause interruptCause, Duration limit, DrainLimits limits) {
         Drain drain = create(new Drain.DrainRules(
                 "hand-over of " + partition,
-                entry -> entry.isForMasterOf(partition),
-                entry -> entry.isDurable() && isRestartable(entry.details().task()),
-                () -> isLastMasterNeeded(partition),
-                stop,
+                runningAttempt -> runningAttempt.isForMasterOf(partition),
+                runningAttempt -> runningAttempt.isDurable()
+                        && isRestartable(runningAttempt.details().task()),
+                () -> isNeededAsLastMaster(partition),
+                interruptCause,
                 limit,
                 limits.longestHold()));
         handOvers.put(partition, new HandOver(epoch, drain));
         return activate(drain);
     }
 
-    /** Without a successor, the tasks that still run in the cluster have no other master for their nested calls. */
-    private boolean isLastMasterNeeded(Partition partition) {
-        Shutdown current = shutdown;
-        if (current == null || current.peers().hasSuccessor()) {
+    /**
+     * Returns whether this stopping node must keep serving as master. That is the case if there is no successor and
+     * tasks are still running in the cluster, because those tasks may call {@code MASTER} tasks.
+     */
+    private boolean isNeededAsLastMaster(Partition partition) {
+        Shutdown currentShutdown = shutdown;
+        if (currentShutdown == null || currentShutdown.peers().hasSuccessor()) {
             return false;
         }
-        // Only the master of the cluster waits until the others have left. Masters of groups would wait for each other.
-        return hasWork(current)
+        // The master of the cluster waits until the other stopping nodes have left. The master of a group waits only
+        // for their tasks, because two masters of groups would otherwise wait for each other to leave.
+        return hasStoredOrInitialAttempts(currentShutdown)
                 || (partition.isCluster()
-                        ? current.peers().areStopping()
-                        : current.peers().areStoppingWithTasks());
+                        ? currentShutdown.peers().areStopping()
+                        : currentShutdown.peers().areStoppingWithTasks());
     }
 
     private static boolean isRestartable(TaskDefinition task) {
@@ -179,20 +197,20 @@ public final class Drains {
     }
 
     private Drain create(Drain.DrainRules rules) {
-        Drain drain = new Drain(rules, running, durations, nanoTime.getAsLong());
-        // In case the watchdog has failed.
+        Drain drain = new Drain(rules, runningAttempts, durations, nanoTime.getAsLong());
+        // Ends the drain even if the executor's watchdog thread, which advances the drain, has failed.
         Duration atMost = rules.limit().plus(Drain.STOP_WAIT).plusSeconds(1);
         drain.done().completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS);
         return drain;
     }
 
     /**
-     * Lets the drain advance. Admission must already see the drain, or an attempt could start after the drain has
-     * finished.
+     * Lets the drain advance. The caller must first store the drain where {@link #refusal} finds it. Otherwise an
+     * attempt could start after the drain has finished.
      */
     private CompletableFuture<Boolean> activate(Drain drain) {
-        active.add(drain);
-        drain.done().thenRun(() -> active.remove(drain));
+        activeDrains.add(drain);
+        drain.done().thenRun(() -> activeDrains.remove(drain));
         drain.advance(nanoTime.getAsLong());
         if (closed) {
             drain.done().complete(false);
@@ -202,15 +220,15 @@ public final class Drains {
 
     /** Drops the hand-over of a mastership that has ended, or that this node keeps. */
     void removeHandOver(Partition partition, long epoch) {
-        HandOver known = handOvers.get(partition);
-        if (known != null && known.epoch() == epoch && handOvers.remove(partition, known)) {
-            known.drain().done().complete(false);
+        HandOver handOver = handOvers.get(partition);
+        if (handOver != null && handOver.epoch() == epoch && handOvers.remove(partition, handOver)) {
+            handOver.drain().done().complete(false);
         }
     }
 
     /** Returns whether a drain is under way. */
     public boolean isActive() {
-        return !active.isEmpty();
+        return !activeDrains.isEmpty();
     }
 
     boolean isShuttingDown() {
@@ -218,8 +236,8 @@ public final class Drains {
     }
 
     /**
-     * Sets the names of the stored tasks that running attempts wait for and no other node can execute. They may start
-     * during a drain.
+     * Sets the names of the stored tasks whose results running attempts wait for, and that no other node can execute.
+     * These tasks may start during a drain, because the waiting attempts could not finish otherwise.
      */
     public void setAwaitedTasks(Set<String> names) {
         awaitedTasks = names;
@@ -227,78 +245,88 @@ public final class Drains {
 
     void recordSuccess(RunningAttempt attempt, long nanos) {
         if (isActive()) {
-            active.forEach(drain -> drain.recordSuccess(attempt, Duration.ofNanos(nanos)));
+            activeDrains.forEach(drain -> drain.recordSuccess(attempt, Duration.ofNanos(nanos)));
         }
     }
 
     void advance(long now) {
-        active.forEach(drain -> drain.advance(now));
+        activeDrains.forEach(drain -> drain.advance(now));
     }
 
     /** Ends all drains, because the executor closes. */
     void close() {
         closed = true;
-        active.forEach(drain -> drain.done().complete(false));
+        activeDrains.forEach(drain -> drain.done().complete(false));
     }
 
     /**
      * Returns why the attempt must not start, or null if the attempt may start.
      *
-     * @param stored whether the attempt belongs to a durable task or a scheduled run
+     * @param isStoredTask whether the attempt belongs to a durable task or a scheduled run
      */
-    Outcome.@Nullable Refused refusal(Node self, RunningAttempt entry, boolean stored, long now) {
-        Attempt attempt = entry.details();
+    Outcome.@Nullable Refused refusal(Node self, RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+        Attempt attempt = runningAttempt.details();
         if (closed) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " has stopped");
         }
         if (attempt.task().role() == Role.MASTER) {
-            return masterAdmits(entry, stored, now)
+            return masterAdmits(runningAttempt, isStoredTask, now)
                     ? null
                     : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing over its mastership");
         }
         if (self.state() == NodeState.DRAINED
-                && !(stored ? awaitedTasks.contains(attempt.task().name()) : mayBeNestedHere(attempt))) {
+                && !(isStoredTask ? awaitedTasks.contains(attempt.task().name()) : mayBeNestedHere(attempt))) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " was drained by an operator");
         }
-        return nodeAdmits(self, entry, stored, now)
+        return nodeAdmits(self, runningAttempt, isStoredTask, now)
                 ? null
                 : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is stopping");
     }
 
+    /** Returns whether a task that runs on this node may have made the call, judging by the depths of both. */
     private boolean mayBeNestedHere(Attempt call) {
-        return running.stream()
-                .anyMatch(entry -> entry.hasStarted() && entry.details().depth() < call.depth());
+        return runningAttempts.stream()
+                .anyMatch(runningAttempt ->
+                        runningAttempt.hasStarted() && runningAttempt.details().depth() < call.depth());
     }
 
-    private boolean masterAdmits(RunningAttempt entry, boolean stored, long now) {
-        Attempt attempt = entry.details();
+    /**
+     * Returns whether a {@code MASTER} attempt may start, according to the hand-over of its partition and the shutdown.
+     */
+    private boolean masterAdmits(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+        Attempt attempt = runningAttempt.details();
         HandOver handOver = handOvers.get(attempt.partition());
         if (handOver == null || handOver.epoch() != attempt.epoch()) {
-            return !stored
+            return !isStoredTask
                     || shutdown == null
                     || awaitedTasks.contains(attempt.task().name());
         }
         Drain drain = handOver.drain();
-        Shutdown current = shutdown;
-        boolean hasSuccessor = current == null || current.peers().hasSuccessor();
-        if (!stored) {
-            return drain.admits(entry, hasSuccessor, now);
+        Shutdown currentShutdown = shutdown;
+        boolean hasSuccessor =
+                currentShutdown == null || currentShutdown.peers().hasSuccessor();
+        if (!isStoredTask) {
+            return drain.admits(runningAttempt, hasSuccessor, now);
         }
         return isAwaited(attempt.task(), drain)
                 || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
     }
 
-    private boolean nodeAdmits(Node self, RunningAttempt entry, boolean stored, long now) {
-        Attempt attempt = entry.details();
-        Shutdown current = shutdown;
+    /**
+     * Returns whether an attempt that is not a {@code MASTER} attempt may start. A stopping node accepts its own direct
+     * calls. Other attempts start only if no other node can execute the task and the drain allows them.
+     */
+    private boolean nodeAdmits(Node self, RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+        Attempt attempt = runningAttempt.details();
+        Shutdown currentShutdown = shutdown;
         Drain drain = nodeDrain;
         // Web requests that this node still serves may have no other node for their calls.
-        if (current == null || !stored && attempt.callerNode().equals(self.id())) {
+        if (currentShutdown == null || !isStoredTask && attempt.callerNode().equals(self.id())) {
             return true;
         }
         return drain != null
-                && !current.peers().canExecute(attempt.task())
-                && (stored ? isAwaited(attempt.task(), drain) : drain.admits(entry, false, now));
+                && !currentShutdown.peers().canExecute(attempt.task())
+                && (isStoredTask ? isAwaited(attempt.task(), drain) : drain.admits(runningAttempt, false, now));
     }
 
     private boolean isAwaited(TaskDefinition task, Drain drain) {

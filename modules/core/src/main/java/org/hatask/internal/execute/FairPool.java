@@ -24,21 +24,21 @@ import org.slf4j.LoggerFactory;
  * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
  * awake take most jobs.
  *
- * <p>The monitor of {@link #waiting} guards the queues, the slots, the running jobs and the flags.
+ * <p>Synchronization on {@link #queuesByTask} guards the queues, the slots, the running jobs and the flags.
  */
 final class FairPool {
 
     private static final Logger log = LoggerFactory.getLogger(FairPool.class);
 
     private final FairShares slots;
-    private final Map<String, Deque<Runnable>> waiting = new LinkedHashMap<>();
-    private final Set<PoolJob> running = new HashSet<>();
+    private final Map<String, Deque<Runnable>> queuesByTask = new LinkedHashMap<>();
+    private final Set<PoolJob> runningJobs = new HashSet<>();
 
     /** The job that the current thread is running. */
-    private final ThreadLocal<@Nullable PoolJob> executing = new ThreadLocal<>();
+    private final ThreadLocal<@Nullable PoolJob> currentJob = new ThreadLocal<>();
 
     private volatile int waitingCount;
-    private boolean waking;
+    private boolean isWakingThread;
     private boolean closed;
 
     private final int maxThreadsPerTask;
@@ -46,7 +46,7 @@ final class FairPool {
     private final boolean reuseThreads;
 
     /** The jobs that were running at the previous call of {@link #startBeyondLimit}. */
-    private Set<PoolJob> runningBefore = Set.of();
+    private Set<PoolJob> previouslyRunningJobs = Set.of();
 
     /** A job that occupies a slot. */
     private static final class PoolJob {
@@ -93,20 +93,20 @@ final class FairPool {
     }
 
     private boolean execute(String task, Runnable body, boolean mayWait) {
-        synchronized (waiting) {
+        synchronized (queuesByTask) {
             if (closed) {
                 throw new RejectedExecutionException("The pool is closed");
             }
             if (!mayWait && freeSlots(task) <= 0) {
                 return false;
             }
-            waiting.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
+            queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
             waitingCount++;
-            PoolJob own = executing.get();
-            if (waking || own != null && own.slotReleased || !slots.hasAvailable(task)) {
+            PoolJob ownJob = currentJob.get();
+            if (isWakingThread || ownJob != null && ownJob.slotReleased || !slots.hasAvailable(task)) {
                 return true; // A waking thread, or the next thread to finish, will take the job.
             }
-            waking = true;
+            isWakingThread = true;
         }
         wake();
         return true;
@@ -114,12 +114,12 @@ final class FairPool {
 
     /** Removes the job from the queue, unless the job has already started. */
     void remove(String task, Runnable body) {
-        synchronized (waiting) {
-            Deque<Runnable> queue = waiting.get(task);
+        synchronized (queuesByTask) {
+            Deque<Runnable> queue = queuesByTask.get(task);
             if (queue != null && queue.remove(body)) {
                 waitingCount--;
                 if (queue.isEmpty()) {
-                    waiting.remove(task);
+                    queuesByTask.remove(task);
                 }
             }
         }
@@ -130,26 +130,26 @@ final class FairPool {
      * Does nothing if the current thread is not running this job.
      */
     void releaseSlotEarly(Runnable body) {
-        PoolJob own = executing.get();
-        if (own != null && own.body == body) {
-            release(own);
+        PoolJob ownJob = currentJob.get();
+        if (ownJob != null && ownJob.body == body) {
+            release(ownJob);
         }
     }
 
     private void release(PoolJob job) {
-        synchronized (waiting) {
+        synchronized (queuesByTask) {
             if (!job.slotReleased) {
                 slots.release(job.task);
                 job.slotReleased = true;
-                running.remove(job);
+                runningJobs.remove(job);
             }
         }
     }
 
     /** Returns how many more jobs of the task would start immediately. */
     int freeSlots(String task) {
-        synchronized (waiting) {
-            Deque<Runnable> queue = waiting.get(task);
+        synchronized (queuesByTask) {
+            Deque<Runnable> queue = queuesByTask.get(task);
             return slots.available(task) - (queue == null ? 0 : queue.size());
         }
     }
@@ -158,8 +158,8 @@ final class FairPool {
         try {
             threads.execute(() -> runJobs(next(null)));
         } catch (RuntimeException | Error e) {
-            synchronized (waiting) {
-                waking = false;
+            synchronized (queuesByTask) {
+                isWakingThread = false;
                 if (closed) {
                     return;
                 }
@@ -176,11 +176,11 @@ final class FairPool {
      * started.
      */
     void resume() {
-        synchronized (waiting) {
-            if (waking || waitingCount == 0 || !canStartAny()) {
+        synchronized (queuesByTask) {
+            if (isWakingThread || waitingCount == 0 || !canStartAny()) {
                 return;
             }
-            waking = true;
+            isWakingThread = true;
         }
         wake();
     }
@@ -189,7 +189,7 @@ final class FairPool {
         for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
             try {
                 job.thread = Thread.currentThread();
-                executing.set(job);
+                currentJob.set(job);
                 job.body.run();
             } catch (RuntimeException | Error e) {
                 release(job);
@@ -199,7 +199,7 @@ final class FairPool {
                         job.task,
                         e);
             } finally {
-                executing.remove();
+                currentJob.remove();
                 // Clears the interrupt flag, which must not affect the next task.
                 Thread.interrupted();
             }
@@ -211,18 +211,18 @@ final class FairPool {
     }
 
     /** Frees the slot of the finished job, if any, and returns the next job for the current thread. */
-    private @Nullable PoolJob next(@Nullable PoolJob done) {
+    private @Nullable PoolJob next(@Nullable PoolJob finishedJob) {
         PoolJob next;
         boolean wake;
-        synchronized (waiting) {
-            if (done == null) {
-                waking = false;
+        synchronized (queuesByTask) {
+            if (finishedJob == null) {
+                isWakingThread = false;
             } else {
-                release(done);
+                release(finishedJob);
             }
             next = poll();
-            wake = next != null && !waking && canStartAny();
-            waking |= wake;
+            wake = next != null && !isWakingThread && canStartAny();
+            isWakingThread |= wake;
         }
         if (wake) {
             wake();
@@ -234,16 +234,16 @@ final class FairPool {
      * Takes the first waiting job whose task has a free slot, and moves that task to the end of the round-robin order.
      */
     private @Nullable PoolJob poll() {
-        for (Map.Entry<String, Deque<Runnable>> entry : waiting.entrySet()) {
+        for (Map.Entry<String, Deque<Runnable>> entry : queuesByTask.entrySet()) {
             String task = entry.getKey();
             if (slots.hasAvailable(task)) {
                 Deque<Runnable> queue = entry.getValue();
                 PoolJob job = occupySlot(task, queue.getFirst());
                 queue.removeFirst();
                 waitingCount--;
-                waiting.remove(task);
+                queuesByTask.remove(task);
                 if (!queue.isEmpty()) {
-                    waiting.put(task, queue);
+                    queuesByTask.put(task, queue);
                 }
                 return job;
             }
@@ -253,15 +253,17 @@ final class FairPool {
 
     private PoolJob occupySlot(String task, Runnable body) {
         PoolJob job = new PoolJob(task, body);
-        running.add(job);
+        runningJobs.add(job);
         slots.forceAcquire(task);
         return job;
     }
 
     /**
-     * Starts waiting work beyond the limit for each task whose running work has not changed since the previous call and
-     * only waits for other threads. That work may be waiting for calls in this queue, whose depth is unknown because
-     * another thread made them. The newest work starts first, since a nested call arrives after its parent.
+     * Breaks a suspected deadlock by starting queued jobs beyond the limit of their task. A deadlock is suspected if
+     * the running jobs of the task were already running at the previous call of this method, and all of them wait for
+     * other threads. Those threads may have made calls that are now in this queue: a call from a helper thread has no
+     * {@linkplain Nesting depth}, so it does not get a separate pool. The newest jobs start first, because a nested
+     * call arrives after its parent.
      *
      * @param isJoining whether a thread waits for the work of another thread
      */
@@ -269,16 +271,16 @@ final class FairPool {
         List<String> tasks;
         Set<PoolJob> now;
         Set<PoolJob> before;
-        synchronized (waiting) {
-            tasks = List.copyOf(waiting.keySet());
-            before = runningBefore;
-            now = tasks.isEmpty() ? Set.of() : Set.copyOf(running);
-            runningBefore = now;
+        synchronized (queuesByTask) {
+            tasks = List.copyOf(queuesByTask.keySet());
+            before = previouslyRunningJobs;
+            now = tasks.isEmpty() ? Set.of() : Set.copyOf(runningJobs);
+            previouslyRunningJobs = now;
         }
         for (String task : tasks) {
-            List<PoolJob> own =
+            List<PoolJob> jobsOfTask =
                     now.stream().filter(job -> job.task.equals(task)).toList();
-            Collection<PoolJob> blockers = own.isEmpty() ? now : own;
+            Collection<PoolJob> blockers = jobsOfTask.isEmpty() ? now : jobsOfTask;
             if (!blockers.isEmpty()
                     && before.containsAll(blockers)
                     && blockers.stream().map(job -> job.thread).allMatch(t -> t != null && isJoining.test(t))) {
@@ -288,8 +290,8 @@ final class FairPool {
     }
 
     private void startNewest(String task) {
-        synchronized (waiting) {
-            Deque<Runnable> queue = waiting.get(task);
+        synchronized (queuesByTask) {
+            Deque<Runnable> queue = queuesByTask.get(task);
             for (int i = 0; i < maxThreadsPerTask && queue != null && !queue.isEmpty(); i++) {
                 PoolJob job = occupySlot(task, queue.getLast());
                 try {
@@ -301,14 +303,14 @@ final class FairPool {
                 queue.removeLast();
                 waitingCount--;
                 if (queue.isEmpty()) {
-                    waiting.remove(task);
+                    queuesByTask.remove(task);
                 }
             }
         }
     }
 
     private boolean canStartAny() {
-        for (String task : waiting.keySet()) {
+        for (String task : queuesByTask.keySet()) {
             if (slots.hasAvailable(task)) {
                 return true;
             }
@@ -324,10 +326,10 @@ final class FairPool {
     /** Starts no more work, and returns the work that was still waiting. */
     List<Runnable> close() {
         List<Runnable> unstarted = new ArrayList<>();
-        synchronized (waiting) {
+        synchronized (queuesByTask) {
             closed = true;
-            waiting.values().forEach(unstarted::addAll);
-            waiting.clear();
+            queuesByTask.values().forEach(unstarted::addAll);
+            queuesByTask.clear();
             waitingCount = 0;
         }
         return unstarted;

@@ -56,9 +56,9 @@ public final class FairShares {
      * share.
      */
     public synchronized int available(String task) {
-        int own = used(task);
-        long others = totalUsed - own;
-        return (int) Math.min((capacity - others + 1) / 2 - own, Integer.MAX_VALUE);
+        int usedByThisTask = used(task);
+        long usedByOthers = totalUsed - usedByThisTask;
+        return (int) Math.min((capacity - usedByOthers + 1) / 2 - usedByThisTask, Integer.MAX_VALUE);
     }
 
     public void release(String task) {

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrowingPool extends ThreadPoolExecutor {
 
-    private static final Executor DELAYED =
+    private static final Executor DELAYED_EXECUTOR =
             CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
     private static final int MAX_THREADS = 1000;
 
     private final int usualSize;
-    private final Set<Thread> active = ConcurrentHashMap.newKeySet();
-    private final AtomicLong started = new AtomicLong();
+    private final Set<Thread> activeThreads = ConcurrentHashMap.newKeySet();
+    private final AtomicLong startedCallbacks = new AtomicLong();
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /**
@@ -53,13 +53,13 @@ public final class GrowingPool extends ThreadPoolExecutor {
     @Override
     protected void beforeExecute(Thread thread, Runnable callback) {
         HeapGuard.awaitAvailable();
-        started.incrementAndGet();
-        active.add(thread);
+        startedCallbacks.incrementAndGet();
+        activeThreads.add(thread);
     }
 
     @Override
     protected void afterExecute(Runnable callback, @Nullable Throwable failure) {
-        active.remove(Thread.currentThread());
+        activeThreads.remove(Thread.currentThread());
     }
 
     private void scheduleCheck() {
@@ -68,8 +68,8 @@ public final class GrowingPool extends ThreadPoolExecutor {
         }
         boolean scheduled = false;
         try {
-            long startedBefore = started.get();
-            DELAYED.execute(() -> check(startedBefore));
+            long startedBefore = startedCallbacks.get();
+            DELAYED_EXECUTOR.execute(() -> check(startedBefore));
             scheduled = true;
         } finally {
             if (!scheduled) {
@@ -80,11 +80,13 @@ public final class GrowingPool extends ThreadPoolExecutor {
 
     private void check(long startedBefore) {
         try {
-            boolean stalled = started.get() == startedBefore && !getQueue().isEmpty();
+            boolean stalled =
+                    startedCallbacks.get() == startedBefore && !getQueue().isEmpty();
             // More threads do not help callbacks that wait for a connection or for I/O.
-            boolean grow =
-                    stalled && active.size() < MAX_THREADS && active.stream().allMatch(DeadlockDetector::isJoining);
-            setCorePoolSize(grow ? Math.max(usualSize, Math.min(MAX_THREADS, 2 * active.size())) : usualSize);
+            boolean grow = stalled
+                    && activeThreads.size() < MAX_THREADS
+                    && activeThreads.stream().allMatch(DeadlockDetector::isJoining);
+            setCorePoolSize(grow ? Math.max(usualSize, Math.min(MAX_THREADS, 2 * activeThreads.size())) : usualSize);
         } finally {
             checkScheduled.set(false);
             scheduleCheck();

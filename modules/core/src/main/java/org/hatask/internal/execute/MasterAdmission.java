@@ -13,8 +13,8 @@ public final class MasterAdmission {
     private final Mastership mastership;
 
     /**
-     * The epoch of the completed promotion, or 0. The epoch stays open during a hand-over, in which {@link Drains}
-     * decides.
+     * The epoch whose promotion is complete, or 0 if tasks are refused. A hand-over does not reset the value, because
+     * {@link Drains} then decides which tasks may start.
      */
     private volatile long openEpoch;
 
@@ -40,17 +40,17 @@ public final class MasterAdmission {
      * @param nodeId the id of this node, for the message
      */
     public Outcome.@Nullable Refused refusal(Partition partition, long epoch, String nodeId) {
-        long held = mastership.heldEpoch(partition);
-        if (held == 0) {
+        long heldEpoch = mastership.heldEpoch(partition);
+        if (heldEpoch == 0) {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " does not hold a valid lease as master of " + partition);
         }
-        if (held != epoch) {
+        if (heldEpoch != epoch) {
             return new Outcome.Refused(
                     Refusal.STALE_EPOCH,
-                    "node " + nodeId + " is master of " + partition + " in epoch " + held + ", not " + epoch);
+                    "node " + nodeId + " is master of " + partition + " in epoch " + heldEpoch + ", not " + epoch);
         }
-        if (partition.isCluster() ? held != openEpoch : !mastership.admitsTasks(partition)) {
+        if (partition.isCluster() ? heldEpoch != openEpoch : !mastership.admitsTasks(partition)) {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");
         }

@@ -201,7 +201,8 @@ final class MethodCaller {
     private Outcome outcome(
             RunningAttempt entry, @Nullable StopCause stop, @Nullable Object result, @Nullable Throwable error) {
         Attempt attempt = entry.details();
-        // A task that fills the heap causes the loss of a lease itself, and must not move from node to node for ever.
+        // A task that fills the heap can make the lease expire. Its OutOfMemoryError must count as a failure, not as an
+        // interruption. Otherwise the task would run again on one node after another, for ever.
         if (stop == null || error instanceof OutOfMemoryError) {
             return error == null ? new Outcome.Succeeded(result) : Outcome.Failed.of(error);
         }

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the depth of calls: 0 for a call from outside any task, 1 for a call that such a task makes, and so on.
  *
- * <p>An attempt queues only behind attempts of its own depth, and those wait only for deeper attempts. So no cycle of
+ * <p>Each depth has its own thread pool. An attempt therefore queues only behind attempts of its own depth, and those
+ * wait only for deeper attempts. So no cycle of
  * waiting attempts can form, on one node or across nodes.
  */
 public final class Nesting {
@@ -15,30 +16,30 @@ public final class Nesting {
     /** The maximum depth of a call. The limit stops an endless recursion and bounds the number of threads. */
     public static final int MAX_DEPTH = 100;
 
-    private static final ThreadLocal<@Nullable Integer> CONTINUED = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Integer> CONTINUED_DEPTH = new ThreadLocal<>();
 
     private Nesting() {}
 
     /** Returns the depth of a call that the current thread makes now. */
     public static int depthOfNextCall() {
-        Integer continued = CONTINUED.get();
+        Integer continuedDepth = CONTINUED_DEPTH.get();
         int inTask = TaskContext.find().orElse(null) instanceof RunningAttempt attempt
                 ? attempt.details().depth() + 1
                 : 0;
-        return continued == null ? inTask : Math.max(continued, inTask);
+        return continuedDepth == null ? inTask : Math.max(continuedDepth, inTask);
     }
 
     /** Runs work that continues a task on another thread, such as a callback. Its calls have at least this depth. */
     public static <T extends @Nullable Object> T continueAt(int depth, Supplier<T> work) {
-        Integer outer = CONTINUED.get();
-        CONTINUED.set(depth);
+        Integer outerDepth = CONTINUED_DEPTH.get();
+        CONTINUED_DEPTH.set(depth);
         try {
             return work.get();
         } finally {
-            if (outer == null) {
-                CONTINUED.remove();
+            if (outerDepth == null) {
+                CONTINUED_DEPTH.remove();
             } else {
-                CONTINUED.set(outer);
+                CONTINUED_DEPTH.set(outerDepth);
             }
         }
     }

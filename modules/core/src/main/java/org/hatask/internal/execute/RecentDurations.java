@@ -10,26 +10,26 @@ import org.jspecify.annotations.Nullable;
 public final class RecentDurations {
 
     private final AtomicLongArray lastNanos;
-    private final AtomicLong next = new AtomicLong();
+    private final AtomicLong addedCount = new AtomicLong();
 
-    /** @param kept the capacity, which must be a power of two */
-    public RecentDurations(int kept) {
-        this.lastNanos = new AtomicLongArray(kept);
+    /** @param capacity the capacity, which must be a power of two */
+    public RecentDurations(int capacity) {
+        this.lastNanos = new AtomicLongArray(capacity);
     }
 
     public void add(long nanos) {
         // Zero marks an unused element.
-        lastNanos.setRelease((int) next.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
+        lastNanos.setRelease((int) addedCount.getAndIncrement() & (lastNanos.length() - 1), Math.max(1, nanos));
     }
 
     /** Returns how many durations were ever added. */
     public long count() {
-        return next.get();
+        return addedCount.get();
     }
 
     /** Returns the duration that was added last, or zero if there is none. */
     Duration newest() {
-        return Duration.ofNanos(lastNanos.get((int) (next.get() - 1) & (lastNanos.length() - 1)));
+        return Duration.ofNanos(lastNanos.get((int) (addedCount.get() - 1) & (lastNanos.length() - 1)));
     }
 
     /** Returns a sorted snapshot of the buffer. */

@@ -17,12 +17,12 @@ final class RetryAfterEstimator {
     /** The number of completed attempts at one point in time. */
     private record ThroughputSample(long nanos, long completed) {}
 
-    private volatile ThroughputSample start;
-    private ThroughputSample next;
+    private volatile ThroughputSample windowStart;
+    private ThroughputSample nextWindowStart;
 
     RetryAfterEstimator(long now) {
-        this.start = new ThroughputSample(now, 0);
-        this.next = start;
+        this.windowStart = new ThroughputSample(now, 0);
+        this.nextWindowStart = windowStart;
     }
 
     /**
@@ -32,11 +32,11 @@ final class RetryAfterEstimator {
      */
     void sample(long now, long completed, boolean allBusy) {
         if (!allBusy) {
-            next = new ThroughputSample(now, completed);
-            start = next;
-        } else if (now - next.nanos() > WINDOW_NANOS) {
-            start = next;
-            next = new ThroughputSample(now, completed);
+            nextWindowStart = new ThroughputSample(now, completed);
+            windowStart = nextWindowStart;
+        } else if (now - nextWindowStart.nanos() > WINDOW_NANOS) {
+            windowStart = nextWindowStart;
+            nextWindowStart = new ThroughputSample(now, completed);
         }
     }
 
@@ -47,11 +47,11 @@ final class RetryAfterEstimator {
      * @param queued the number of waiting attempts
      */
     Duration estimate(long now, long completed, int queued) {
-        ThroughputSample begin = start;
-        long elapsed = Math.max(0, now - begin.nanos());
-        long done = completed - begin.completed();
+        ThroughputSample firstSample = windowStart;
+        long elapsed = Math.max(0, now - firstSample.nanos());
+        long completedInWindow = completed - firstSample.completed();
         // If no attempt has finished in the window, one attempt takes at least the elapsed time.
-        double nanos = done <= 0 ? elapsed : (double) elapsed / done * (queued / 2 + 1);
+        double nanos = completedInWindow <= 0 ? elapsed : (double) elapsed / completedInWindow * (queued / 2 + 1);
         return Duration.ofNanos((long) Math.max(SHORTEST.toNanos(), Math.min(LONGEST.toNanos(), nanos)));
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An attempt that is queued or running on this node. Also serves as the {@link TaskContext} of the task's method.
  *
- * <p>The monitor guards the thread and the stop cause. An interrupt therefore reaches the thread only during this
+ * <p>The synchronized methods guard the thread and the stop cause. An interrupt therefore reaches the thread only during this
  * attempt, and never during the thread's next job.
  */
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
@@ -43,14 +43,14 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile long startedNanos;
     private volatile boolean started;
     private @Nullable Thread thread;
-    private @Nullable StopCause stop;
+    private @Nullable StopCause stopCause;
     private long stoppedNanos;
     private boolean interrupted;
     private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private final CompletableFuture<Void> lockCycle = new CompletableFuture<>();
-    private volatile String deadlock = "";
+    private volatile String deadlockMessage = "";
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
     private volatile boolean failedMasterCheck;
@@ -86,6 +86,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return this == other;
     }
 
+    /** Returns the immutable description of the attempt, as the caller sent it. */
     Attempt details() {
         return attempt;
     }
@@ -166,14 +167,14 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Stops the attempt because of a deadlock. */
     void stopDeadlocked(String reason) {
         if (stopReason() == null) {
-            deadlock = "Task " + attempt + " was stopped to end a deadlock: " + reason;
+            deadlockMessage = "Task " + attempt + " was stopped to end a deadlock: " + reason;
             stop(StopCause.DEADLOCKED);
         }
     }
 
     /** Returns the message of the deadlock for which the attempt was stopped. */
     String deadlock() {
-        return deadlock;
+        return deadlockMessage;
     }
 
     /** Completes when the attempt is found waiting for a lock of its caller. An interrupt does not end such a wait. */
@@ -215,7 +216,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Binds the attempt to the current thread. Returns false if the attempt has already been stopped. */
     synchronized boolean tryStart(long now) {
-        if (stop != null) {
+        if (stopCause != null) {
             return false;
         }
         thread = Thread.currentThread();
@@ -224,7 +225,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return true;
     }
 
-    /** Unbinds the current thread, and clears the interrupt flag if {@link #stop} has set the flag. */
+    /** Unbinds the current thread, and clears the interrupt flag if {@link #stopCause} has set the flag. */
     synchronized void detachThread() {
         thread = null;
         if (interrupted) {
@@ -237,10 +238,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     void stop(StopCause reason) {
         Runnable action;
         synchronized (this) {
-            if (stop != null) {
+            if (stopCause != null) {
                 return;
             }
-            stop = reason;
+            stopCause = reason;
             stoppedNanos = nanoTime.getAsLong();
             action = onStop;
             if (thread != null) {
@@ -260,7 +261,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     void onStop(Runnable action) {
         synchronized (this) {
             onStop = action;
-            if (stop == null) {
+            if (stopCause == null) {
                 return;
             }
         }
@@ -269,11 +270,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Returns whether the attempt was stopped at least {@code grace} ago, so that further waiting is pointless. */
     synchronized boolean ignoresStop(Duration grace) {
-        return stop != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
+        return stopCause != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
     }
 
     synchronized @Nullable StopCause stopReason() {
-        return stop;
+        return stopCause;
     }
 
     /**

@@ -20,7 +20,7 @@ public final class ScheduledTimes {
     private static final char SEPARATOR = '@';
 
     /** Spring's scheduler uses another clock, and may fire slightly early. */
-    private static final Duration EARLY = Duration.ofMillis(50);
+    private static final Duration EARLY_FIRING_TOLERANCE = Duration.ofMillis(50);
 
     private static final Duration MAX_LOOKBACK = Duration.ofDays(2);
 
@@ -32,7 +32,7 @@ public final class ScheduledTimes {
         return timings.stream()
                 .map(timing -> timing.cron() == null
                         ? current
-                        : last(new CronTimes(timing.cron(), timing.zone()), now.plus(EARLY)))
+                        : last(new CronTimes(timing.cron(), timing.zone()), now.plus(EARLY_FIRING_TOLERANCE)))
                 .max(Comparator.naturalOrder())
                 .filter(Instant.MIN::isBefore)
                 .orElse(current);
@@ -40,8 +40,10 @@ public final class ScheduledTimes {
 
     private static Instant last(CronTimes cron, ZonedDateTime now) {
         Instant last = Instant.MIN;
-        for (long back = 1; last.equals(Instant.MIN) && back < MAX_LOOKBACK.toSeconds(); back *= 2) {
-            ZonedDateTime time = cron.next(now.minusSeconds(back));
+        for (long secondsBack = 1;
+                last.equals(Instant.MIN) && secondsBack < MAX_LOOKBACK.toSeconds();
+                secondsBack *= 2) {
+            ZonedDateTime time = cron.next(now.minusSeconds(secondsBack));
             for (; time != null && !time.isAfter(now); time = cron.next(time)) {
                 last = time.toInstant();
             }

@@ -31,7 +31,7 @@ public final class StateCodec implements ArgumentCodec {
     private static final Logger log = LoggerFactory.getLogger(StateCodec.class);
 
     /** The bytes of a message that are reserved for names, the signature and authentication. */
-    private static final int ENVELOPE = 16 * 1024;
+    private static final int ENVELOPE_BYTES = 16 * 1024;
 
     /** The maximum length of the exception message that is sent in addition to the serialized exception. */
     private static final int MAX_MESSAGE_LENGTH = 8192;
@@ -58,7 +58,7 @@ public final class StateCodec implements ArgumentCodec {
      * @param isBean recognizes Spring beans, which are omitted from exceptions
      */
     public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
-        this.format = new StateFormat(maxMessageSize - ENVELOPE, packages, isBean);
+        this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, isBean);
     }
 
     private TaskFormats formats(TaskDefinition task) {
@@ -249,6 +249,7 @@ public final class StateCodec implements ArgumentCodec {
             throw new CodecException(
                     "The exception of task " + task + " from node " + nodeId + " cannot be deserialized", e);
         }
+        // The parts are those of writeError: the type names, the message and the exception.
         List<String> types = typeNames((String[]) parts[0]);
         if (types.isEmpty()) {
             throw new CodecException("The exception of task " + task + " from node " + nodeId + " has no type", null);

@@ -30,10 +30,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs local, remote and durable attempts, all in the same way and never on the caller's thread. They differ only in
- * the limit that applies; see {@link TaskThreads}. This class admits, tracks and stops attempts. {@link MethodCaller}
+ * the limit that applies; see {@link TaskThreads}. This class admits attempts (decides whether they may start),
+ * tracks them and stops them. {@link MethodCaller}
  * calls their methods.
  *
- * <p>Thread-safe. Every attempt is added to {@link #running} <em>before</em> the admission check. A drain or a demotion
+ * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A drain or a demotion
  * first changes the state that admission checks, and then scans the running attempts. So every attempt is either
  * refused or found by the scan. A watchdog thread stops overdue attempts, twenty times per second.
  */
@@ -58,18 +59,19 @@ public final class TaskExecutor implements AutoCloseable {
     private final Drains drains;
     private final CallerContext callerContext;
 
-    private final Set<RunningAttempt> running = ConcurrentHashMap.newKeySet();
+    private final Set<RunningAttempt> runningAttempts = ConcurrentHashMap.newKeySet();
 
     /**
      * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested
-     * attempts are exempt: their parents might have used up the count. The limits of the link bound them.
+     * attempts are not counted, because their parents might occupy all slots and wait for them. Their number is limited
+     * by the link, which is the connection to the calling node.
      */
-    private final FairShares admitted;
+    private final FairShares remoteAttemptSlots;
 
     private final Map<String, TaskThroughput> throughputs = new ConcurrentHashMap<>();
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private volatile boolean closed;
-    private volatile @Nullable String suspicion;
+    private volatile @Nullable String suspectReason;
 
     /**
      * The load counters of one task.
@@ -109,11 +111,11 @@ public final class TaskExecutor implements AutoCloseable {
         this.methods = new MethodCaller(self, nanoTime, observer, callerContext, threadState, this::finish);
         this.nanoTime = nanoTime;
         this.settings = settings;
-        this.admitted =
+        this.remoteAttemptSlots =
                 new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
         this.deadlocks = new DeadlockDetector(settings.virtualThreads());
-        this.drains = new Drains(running, durations::get, nanoTime);
+        this.drains = new Drains(runningAttempts, durations::get, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
     }
@@ -137,22 +139,22 @@ public final class TaskExecutor implements AutoCloseable {
         String task = entry.taskName();
         TaskThroughput throughput = throughput(task);
         boolean counted = journal == null && attempt.depth() == 0;
-        if (counted && !admitted.tryAcquire(task)) {
+        if (counted && !remoteAttemptSlots.tryAcquire(task)) {
             finishWithoutRunning(entry, busyRefusal(entry));
             return entry.outcome();
         }
-        CompletableFuture<Outcome> ended = entry.outcome().whenComplete((done, error) -> {
+        CompletableFuture<Outcome> releasedOutcome = entry.outcome().whenComplete((done, error) -> {
             if (counted) {
                 if (entry.hasStarted()) {
                     throughput.completed().increment();
                 }
-                admitted.release(task);
+                remoteAttemptSlots.release(task);
             }
         });
         TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
-        start(entry, threads.pool(source, attempt.depth()), (read, call) -> call);
+        start(entry, threads.pool(source, attempt.depth()), (decodedArguments, call) -> call);
         // A copy, because cancelling the stage itself would skip its action.
-        return ended.copy();
+        return releasedOutcome.copy();
     }
 
     /**
@@ -245,10 +247,10 @@ public final class TaskExecutor implements AutoCloseable {
 
     private Outcome.Refused busyRefusal(RunningAttempt entry) {
         int threads = settings.threads();
-        int others = admitted.used(entry.taskName());
-        int waiting = Math.max(0, others - threads);
-        String message = "node " + self.get().id() + " is busy with " + Math.min(others, threads) + " running and "
-                + waiting + " queued calls of this task";
+        int acceptedCalls = remoteAttemptSlots.used(entry.taskName());
+        int waiting = Math.max(0, acceptedCalls - threads);
+        String message = "node " + self.get().id() + " is busy with " + Math.min(acceptedCalls, threads)
+                + " running and " + waiting + " queued calls of this task";
         if (drains.isShuttingDown()) {
             return new Outcome.Refused(Refusal.DRAINING, message);
         }
@@ -262,7 +264,7 @@ public final class TaskExecutor implements AutoCloseable {
     private RunningAttempt register(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
         RunningAttempt entry = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
-        running.add(entry);
+        runningAttempts.add(entry);
         Outcome.Refused refused = admit(entry, entry.isDurable(), now);
         if (refused != null) {
             finishWithoutRunning(entry, refused);
@@ -272,7 +274,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void finishWithoutRunning(RunningAttempt entry, Outcome outcome) {
         entry.detachThread();
-        running.remove(entry);
+        runningAttempts.remove(entry);
         entry.complete(outcome);
     }
 
@@ -294,9 +296,9 @@ public final class TaskExecutor implements AutoCloseable {
             return;
         }
         threadState.prepare();
-        @Nullable Object[] read;
+        @Nullable Object[] decodedArguments;
         try {
-            read = entry.readArguments();
+            decodedArguments = entry.readArguments();
         } catch (RuntimeException | Error e) {
             threadState.clear();
             finishWithoutRunning(entry, entry.stopReason() == null ? badArgumentsRefusal(entry, e) : notStarted(entry));
@@ -313,7 +315,8 @@ public final class TaskExecutor implements AutoCloseable {
         methods.run(
                 entry,
                 now,
-                decorator.decorate(read, () -> invoker.invoke(entry.details().task(), read)));
+                decorator.decorate(
+                        decodedArguments, () -> invoker.invoke(entry.details().task(), decodedArguments)));
     }
 
     private static Outcome badArgumentsRefusal(RunningAttempt entry, Throwable e) {
@@ -339,7 +342,7 @@ public final class TaskExecutor implements AutoCloseable {
                     .add(tookNanos);
             drains.recordSuccess(entry, tookNanos);
         }
-        running.remove(entry);
+        runningAttempts.remove(entry);
         entry.complete(outcome);
     }
 
@@ -357,11 +360,11 @@ public final class TaskExecutor implements AutoCloseable {
                             + " is excluded from the cluster, because its task declarations conflict with those of other"
                             + " nodes; see its log");
         }
-        Outcome.Refused drained = drains.refusal(node, entry, stored, now);
-        if (drained != null) {
-            return drained;
+        Outcome.Refused drainRefusal = drains.refusal(node, entry, stored, now);
+        if (drainRefusal != null) {
+            return drainRefusal;
         }
-        String suspected = suspicion;
+        String suspected = suspectReason;
         if (suspected != null) {
             return new Outcome.Refused(
                     Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
@@ -411,7 +414,7 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
         List<RunningAttempt> durable =
-                running.stream().filter(RunningAttempt::isDurable).toList();
+                runningAttempts.stream().filter(RunningAttempt::isDurable).toList();
         boolean allWait = candidates.containsAll(durable)
                 && durable.stream()
                         .map(RunningAttempt::thread)
@@ -442,17 +445,17 @@ public final class TaskExecutor implements AutoCloseable {
      * and never repeats a run that has failed.
      */
     private void watchUntilClosed() {
-        Throwable unreported = null;
-        long watched = System.nanoTime();
-        long checked = watched;
+        Throwable unloggedError = null;
+        long lastWatchNanos = System.nanoTime();
+        long lastDeadlockCheckNanos = lastWatchNanos;
         while (!closed) {
             try {
                 LockSupport.parkNanos(
                         TimeUnit.MILLISECONDS.toNanos(drains.isActive() ? DRAIN_POLL_MILLIS : WATCH_MILLIS));
                 Thread.interrupted();
-                if (unreported != null) {
-                    Throwable error = unreported;
-                    unreported = null;
+                if (unloggedError != null) {
+                    Throwable error = unloggedError;
+                    unloggedError = null;
                     log.error(
                             "The task watchdog failed with an unexpected error and continues."
                                     + " Timeouts of tasks may have been detected late",
@@ -460,17 +463,17 @@ public final class TaskExecutor implements AutoCloseable {
                 }
                 drains.advance(nanoTime.getAsLong());
                 long now = System.nanoTime();
-                if (now - watched >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
-                    watched = now;
+                if (now - lastWatchNanos >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
+                    lastWatchNanos = now;
                     watch();
                 }
-                if (now - checked >= DeadlockDetector.INTERVAL.toNanos()) {
-                    checked = now;
-                    deadlocks.check(running, threads.pools());
+                if (now - lastDeadlockCheckNanos >= DeadlockDetector.INTERVAL.toNanos()) {
+                    lastDeadlockCheckNanos = now;
+                    deadlocks.check(runningAttempts, threads.pools());
                 }
             } catch (RuntimeException | Error e) {
                 // Log the error in the next round, because the heap may be full now.
-                unreported = e;
+                unloggedError = e;
             }
         }
     }
@@ -479,8 +482,8 @@ public final class TaskExecutor implements AutoCloseable {
         long now = nanoTime.getAsLong();
         throughputs.forEach((task, throughput) -> throughput
                 .retryAfter()
-                .sample(now, throughput.completed().sum(), admitted.used(task) >= settings.threads()));
-        for (RunningAttempt entry : running) {
+                .sample(now, throughput.completed().sum(), remoteAttemptSlots.used(task) >= settings.threads()));
+        for (RunningAttempt entry : runningAttempts) {
             Throwable error = entry.engineError();
             if (error == null) {
                 stopIfOverdue(entry, now);
@@ -511,7 +514,7 @@ public final class TaskExecutor implements AutoCloseable {
     public List<Overrun> overruns(Duration atLeast) {
         List<Overrun> found = List.of();
         long now = nanoTime.getAsLong();
-        for (RunningAttempt entry : running) {
+        for (RunningAttempt entry : runningAttempts) {
             Attempt attempt = entry.details();
             Duration runningFor = entry.runningFor();
             // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
@@ -540,12 +543,12 @@ public final class TaskExecutor implements AutoCloseable {
      * @param reason a clause for messages, or null to accept attempts again
      */
     public void setSuspect(@Nullable String reason) {
-        suspicion = reason;
+        suspectReason = reason;
     }
 
     /** Returns whether the method of this attempt is inside {@link System#exit}. */
     public boolean isExitingJvm(Attempt attempt) {
-        return running.stream()
+        return runningAttempts.stream()
                 .filter(entry -> entry.details() == attempt)
                 .flatMap(entry -> Stream.ofNullable(entry.thread()))
                 .flatMap(thread -> Stream.of(thread.getStackTrace()))
@@ -555,7 +558,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Stops a running or queued attempt that its caller has cancelled. Does nothing if there is no such attempt. */
     public void cancel(String taskId, int attemptNumber, String reason) {
-        for (RunningAttempt entry : running) {
+        for (RunningAttempt entry : runningAttempts) {
             if (entry.attempt() == attemptNumber && entry.taskId().equals(taskId)) {
                 log.debug("Cancelling task {}: {}", entry.details(), reason);
                 entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
@@ -571,8 +574,9 @@ public final class TaskExecutor implements AutoCloseable {
      * @param ofCaller selects the attempts of that caller
      */
     public void stopForDepartedCaller(Predicate<Attempt> ofCaller) {
-        List<RunningAttempt> orphans =
-                running.stream().filter(entry -> ofCaller.test(entry.details())).toList();
+        List<RunningAttempt> orphans = runningAttempts.stream()
+                .filter(entry -> ofCaller.test(entry.details()))
+                .toList();
         // Stop the queued attempts first. Otherwise they would start in the slots that the running attempts free.
         orphans.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopOrphan);
         orphans.forEach(TaskExecutor::stopOrphan);
@@ -601,7 +605,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns whether a running {@code MASTER} attempt of the partition has reached this duration, or usually does. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
-        return running.stream()
+        return runningAttempts.stream()
                 .filter(entry -> entry.isForMasterOf(partition) && !entry.ignoresStop(Drain.STOP_WAIT))
                 .anyMatch(entry -> {
                     Duration usual = usualDuration(entry.taskName());
@@ -612,7 +616,7 @@ public final class TaskExecutor implements AutoCloseable {
     /** Stops the attempts that run under this epoch, because the mastership has ended. */
     public void stopMasterTasks(Partition partition, long epoch) {
         drains.removeHandOver(partition, epoch);
-        for (RunningAttempt entry : running) {
+        for (RunningAttempt entry : runningAttempts) {
             if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
                 log.warn(
                         "Interrupting task {}, because the mastership of {} in epoch {} has ended."
@@ -627,7 +631,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns the running and queued attempts, oldest first. */
     public List<AttemptSummary> running() {
-        return running.stream()
+        return runningAttempts.stream()
                 .map(entry -> new AttemptSummary(
                         entry.taskName(), entry.taskId(), entry.attempt(), entry.callerNode(), entry.age()))
                 .sorted(Comparator.comparing(AttemptSummary::age).reversed())
@@ -636,18 +640,18 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */
     public @Nullable Duration usualDuration(String taskName) {
-        RecentDurations last = durations.get(taskName);
-        return last == null ? null : last.sorted().percentile(50);
+        RecentDurations recentDurations = durations.get(taskName);
+        return recentDurations == null ? null : recentDurations.sorted().percentile(50);
     }
 
     /** Returns how often the task has succeeded on this node. */
     public long successCount(String taskName) {
-        RecentDurations last = durations.get(taskName);
-        return last == null ? 0 : last.count();
+        RecentDurations recentDurations = durations.get(taskName);
+        return recentDurations == null ? 0 : recentDurations.count();
     }
 
     public int inFlight() {
-        return running.size();
+        return runningAttempts.size();
     }
 
     /** Returns how many remote attempts of one task may run concurrently. */
@@ -680,7 +684,7 @@ public final class TaskExecutor implements AutoCloseable {
     @Override
     public void close() {
         drains.close();
-        running.forEach(entry -> entry.stop(RunningAttempt.StopCause.SHUTDOWN));
+        runningAttempts.forEach(entry -> entry.stop(RunningAttempt.StopCause.SHUTDOWN));
         threads.close().forEach(Runnable::run);
         closed = true;
         LockSupport.unpark(watchdog);

@@ -21,7 +21,7 @@ public final class TaskInvoker {
 
     private final BeanFactory beans;
     private final Map<String, Method> invocableMethods = new ConcurrentHashMap<>();
-    private final ThreadLocal<@Nullable TaskDefinition> executing = new ThreadLocal<>();
+    private final ThreadLocal<@Nullable TaskDefinition> markedTask = new ThreadLocal<>();
 
     public TaskInvoker(BeanFactory beans) {
         this.beans = beans;
@@ -30,8 +30,8 @@ public final class TaskInvoker {
     /** Returns the class loader of the application. */
     @Nullable
     ClassLoader classLoader() {
-        return beans instanceof ConfigurableBeanFactory own
-                ? own.getBeanClassLoader()
+        return beans instanceof ConfigurableBeanFactory configurableFactory
+                ? configurableFactory.getBeanClassLoader()
                 : ClassUtils.getDefaultClassLoader();
     }
 
@@ -45,7 +45,7 @@ public final class TaskInvoker {
             ReflectionUtils.makeAccessible(invocable);
             return invocable;
         });
-        executing.set(task);
+        markedTask.set(task);
         try {
             return toFuture(method.invoke(bean, arguments));
         } catch (InvocationTargetException e) {
@@ -57,7 +57,7 @@ public final class TaskInvoker {
             }
             throw e;
         } finally {
-            executing.remove();
+            markedTask.remove();
         }
     }
 
@@ -74,11 +74,11 @@ public final class TaskInvoker {
      * of the same task must be dispatched.
      */
     public boolean consumeMarker(TaskDefinition task) {
-        TaskDefinition marked = executing.get();
+        TaskDefinition marked = markedTask.get();
         if (marked == null || !marked.equals(task)) {
             return false;
         }
-        executing.remove();
+        markedTask.remove();
         return true;
     }
 }

@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Observes calls and attempts for metrics and tracing, without influencing them.
  *
+ * <p>A <em>call</em> is one invocation of a task. An <em>attempt</em> is one try of that call, as the calling node sees
+ * it. A <em>run</em> is the same try on the executing node. A run has <em>returned</em> when the method exits, and has
+ * <em>finished</em> when the outcome is known, which is later if the method returns a future.
+ *
  * <p>The methods run on the path of every call, including local calls. They must be fast, and must neither block nor
  * throw. The notifications for one call, attempt or run are sequential, but may come from different threads.
  */
@@ -49,21 +53,21 @@ public interface TaskObserver {
         /** Ignores all events. */
         CallObserver NONE = new CallObserver() {
             @Override
-            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
+            public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
                 return AttemptObserver.NONE;
             }
 
             @Override
-            public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {}
+            public void finished(CallResult result, @Nullable Throwable error, long tookNanos) {}
         };
 
         /**
          * Reports that an attempt is about to be sent to a node. If that node does not accept the attempt, the same
          * attempt number may be reported again for another node.
          *
-         * @param here whether the node is this node
+         * @param isLocal whether the node is this node
          */
-        AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here);
+        AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal);
 
         /**
          * Reports the end of the call, exactly once.
@@ -71,7 +75,7 @@ public interface TaskObserver {
          * @param error the exception that the caller receives, or null
          * @param tookNanos the time since the call was made
          */
-        void finished(CallResult ending, @Nullable Throwable error, long tookNanos);
+        void finished(CallResult result, @Nullable Throwable error, long tookNanos);
     }
 
     /** Observes one attempt on the calling node. */

@@ -25,8 +25,8 @@ final class TaskThreads {
     private static final int LOCAL_THREADS = 200;
 
     private static final int DEEP_THREADS = 16;
-    private static final String NAME = "ha-task-";
-    private static final Duration IDLE = Duration.ofSeconds(60);
+    private static final String THREAD_NAME_PREFIX = "ha-task-";
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
     /** Where an attempt comes from. */
     enum PoolKind {
@@ -49,10 +49,10 @@ final class TaskThreads {
         this.threads = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
-                virtual ? 0 : IDLE.toSeconds(),
+                virtual ? 0 : IDLE_TIMEOUT.toSeconds(),
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                virtual ? virtualThreads() : new DaemonThreads(NAME));
+                virtual ? virtualThreads() : new DaemonThreads(THREAD_NAME_PREFIX));
     }
 
     /**
@@ -63,7 +63,7 @@ final class TaskThreads {
         try {
             Class<?> type = Class.forName("java.lang.Thread$Builder");
             Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            type.getMethod("name", String.class, long.class).invoke(builder, NAME, 1L);
+            type.getMethod("name", String.class, long.class).invoke(builder, THREAD_NAME_PREFIX, 1L);
             type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
             return (ThreadFactory) type.getMethod("factory").invoke(builder);
         } catch (ReflectiveOperationException e) {
@@ -113,9 +113,9 @@ final class TaskThreads {
     /** Interrupts the running work, and returns the work that was still waiting. */
     synchronized List<Runnable> close() {
         closed = true;
-        List<Runnable> left =
+        List<Runnable> unstartedJobs =
                 pools.values().stream().flatMap(pool -> pool.close().stream()).toList();
         threads.shutdownNow();
-        return left;
+        return unstartedJobs;
     }
 }

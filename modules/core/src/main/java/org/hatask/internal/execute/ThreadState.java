@@ -16,7 +16,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reads and clears the state that the well-known holders keep for the current thread. Holders of optional libraries are
+ * Reads and clears the thread-locals of well-known holder classes, such as the MDC and Spring's transaction, security
+ * and request holders. Holders of optional libraries are
  * looked up by name. Thread-safe.
  */
 final class ThreadState {
@@ -30,8 +31,8 @@ final class ThreadState {
 
     private final @Nullable ClassLoader loader;
     private final List<Runnable> cleaners = new ArrayList<>();
-    private final @Nullable Method resources;
-    private volatile boolean warned;
+    private final @Nullable Method getResourceMap;
+    private volatile boolean failureLogged;
 
     /**
      * @param loader the class loader of the application
@@ -39,7 +40,7 @@ final class ThreadState {
      */
     ThreadState(@Nullable ClassLoader loader, CallerContext callerContext) {
         this.loader = loader;
-        this.resources = find(TRANSACTIONS, "getResourceMap");
+        this.getResourceMap = find(TRANSACTIONS, "getResourceMap");
         cleaners.add(callerContext::clear);
         cleaners.add(MDC::clear);
         cleaners.add(LocaleContextHolder::resetLocaleContext);
@@ -60,8 +61,9 @@ final class ThreadState {
 
     /** Clears the user, except with Spring Security's MODE_GLOBAL, where the user belongs to the whole process. */
     private static void clearUser(Method strategy, Method clear) {
-        Object used = ReflectionUtils.invokeMethod(strategy, null);
-        if (used != null && !used.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy")) {
+        Object holderStrategy = ReflectionUtils.invokeMethod(strategy, null);
+        if (holderStrategy != null
+                && !holderStrategy.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy")) {
             ReflectionUtils.invokeMethod(clear, null);
         }
     }
@@ -74,8 +76,8 @@ final class ThreadState {
 
     /** Returns the keys, such as data sources, of the resources that transactions have bound to the current thread. */
     List<Object> transactionResources() {
-        return resources != null
-                        && ReflectionUtils.invokeMethod(resources, null) instanceof Map<?, ?> bound
+        return getResourceMap != null
+                        && ReflectionUtils.invokeMethod(getResourceMap, null) instanceof Map<?, ?> bound
                         && !bound.isEmpty()
                 ? List.copyOf(bound.keySet())
                 : List.of();
@@ -92,8 +94,8 @@ final class ThreadState {
             try {
                 cleaner.run();
             } catch (RuntimeException | LinkageError e) {
-                if (!warned) {
-                    warned = true;
+                if (!failureLogged) {
+                    failureLogged = true;
                     log.warn(
                             "A thread-local could not be cleared after a task; the next task may see its value."
                                     + " The stack trace shows the class that holds the value and must be fixed. Further failures are not logged",

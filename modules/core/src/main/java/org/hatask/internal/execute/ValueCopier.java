@@ -24,7 +24,7 @@ public final class ValueCopier {
 
     private final ArgumentCodec codec;
     private final boolean warnOnChanges;
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final Set<String> warnedParameters = ConcurrentHashMap.newKeySet();
 
     /**
      * @param warnOnChanges whether to log a warning, once per parameter, if a method modifies an argument. The check
@@ -165,10 +165,10 @@ public final class ValueCopier {
     private List<byte[]> serializeEach(TaskDefinition task, @Nullable Object[] arguments) {
         List<byte[]> serialized = new ArrayList<>();
         for (int i = 0; i < arguments.length; i++) {
-            @Nullable Object[] alone = new @Nullable Object[arguments.length];
-            alone[i] = arguments[i];
+            @Nullable Object[] singleArgument = new @Nullable Object[arguments.length];
+            singleArgument[i] = arguments[i];
             try {
-                serialized.add(codec.writeArguments(task, alone));
+                serialized.add(codec.writeArguments(task, singleArgument));
             } catch (TaskArgumentException e) {
                 serialized.add(new byte[0]); // The method has added a value that is not serializable.
             }
@@ -177,7 +177,7 @@ public final class ValueCopier {
     }
 
     private void logChange(TaskDefinition task, String argument) {
-        if (warned.add(task.name() + " " + argument)) {
+        if (warnedParameters.add(task.name() + " " + argument)) {
             log.warn(
                     "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see the"
                             + " change. Return the modified value instead."

@@ -19,7 +19,7 @@ import org.springframework.context.ApplicationEventPublisher;
 final class ApplicationEvents implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ApplicationEvents.class);
-    private static final String PROBLEM = "events";
+    private static final String PROBLEM_KEY = "events";
     private static final Duration SLOW_LISTENER_THRESHOLD = Duration.ofSeconds(10);
 
     private final ApplicationEventPublisher publisher;
@@ -28,7 +28,7 @@ final class ApplicationEvents implements AutoCloseable {
     private final ThreadPoolExecutor thread;
 
     /** The event that the application's listeners are handling now, or null. */
-    private volatile @Nullable Object current;
+    private volatile @Nullable Object currentEvent;
 
     /** Creates a publisher that schedules its checks for hanging listeners on {@code loop}. */
     ApplicationEvents(ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
@@ -44,7 +44,7 @@ final class ApplicationEvents implements AutoCloseable {
     void publish(Object event, BooleanSupplier stillTrue) {
         thread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
-                current = event;
+                currentEvent = event;
                 loop.schedule(SLOW_LISTENER_THRESHOLD, () -> warnIfStillRunning(event));
                 deliver(event);
             }
@@ -54,28 +54,28 @@ final class ApplicationEvents implements AutoCloseable {
     private void deliver(Object event) {
         try {
             publisher.publishEvent(event);
-            current = null;
-            problems.clear(PROBLEM);
+            currentEvent = null;
+            problems.clear(PROBLEM_KEY);
         } catch (RuntimeException | Error e) {
-            current = null;
+            currentEvent = null;
             log.error(
                     "An application event listener failed on {}; later events are still delivered."
                             + " This event is not delivered again. Fix the listener that the stack trace shows",
                     event,
                     e);
-            problems.show(PROBLEM, "an application event listener failed on " + event + ": " + e);
+            problems.show(PROBLEM_KEY, "an application event listener failed on " + event + ": " + e);
         }
     }
 
     private void warnIfStillRunning(Object event) {
-        if (current == event) {
+        if (currentEvent == event) {
             String text = "an application event listener is still handling " + event + " after "
                     + Durations.format(SLOW_LISTENER_THRESHOLD)
                     + "; later events are delayed until the listener returns";
-            problems.show(PROBLEM, text);
+            problems.show(PROBLEM_KEY, text);
             log.warn("Slow event listener: {}. Move long work from the listener to another thread", text);
-            if (current != event) {
-                problems.clear(PROBLEM); // The listener has just returned.
+            if (currentEvent != event) {
+                problems.clear(PROBLEM_KEY); // The listener has just returned.
             }
         }
     }

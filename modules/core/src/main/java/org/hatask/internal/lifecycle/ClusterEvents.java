@@ -41,10 +41,10 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     private static final int MAX_LISTED_PARTITIONS = 8;
 
     private final String clusterName;
-    private final ApplicationEvents application;
+    private final ApplicationEvents applicationEvents;
 
     /** A new object for each promotion of this node, or null while this node is not master. */
-    private volatile @Nullable GainedEventDelivery mastership;
+    private volatile @Nullable GainedEventDelivery currentPromotion;
 
     private static final class GainedEventDelivery {
         /** Whether the application received the {@link MasterGainedEvent}. Owned by the event thread. */
@@ -60,7 +60,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     public ClusterEvents(
             String clusterName, ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
         this.clusterName = clusterName;
-        this.application = new ApplicationEvents(publisher, loop, problems);
+        this.applicationEvents = new ApplicationEvents(publisher, loop, problems);
     }
 
     @Override
@@ -108,21 +108,22 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     @Override
     public void onGained(long epoch) {
         log.info("This node is master of cluster '{}' in epoch {}", clusterName, epoch);
-        GainedEventDelivery gained = new GainedEventDelivery();
-        mastership = gained;
-        application.publish(new MasterGainedEvent(epoch), () -> {
-            gained.delivered =
-                    mastership == gained; // Skip a stale event, which would only start work that must stop again.
-            return gained.delivered;
+        GainedEventDelivery promotion = new GainedEventDelivery();
+        currentPromotion = promotion;
+        applicationEvents.publish(new MasterGainedEvent(epoch), () -> {
+            promotion.delivered = currentPromotion
+                    == promotion; // Skip a stale event, which would only start work that must stop again.
+            return promotion.delivered;
         });
     }
 
     @Override
     public void onLost(long epoch, String cause) {
         log.info("This node is no longer master of cluster '{}', epoch {}: {}", clusterName, epoch, cause);
-        GainedEventDelivery lost = mastership;
-        mastership = null;
-        application.publish(new MasterLostEvent(epoch, cause), () -> lost != null && lost.delivered);
+        GainedEventDelivery endedPromotion = currentPromotion;
+        currentPromotion = null;
+        applicationEvents.publish(
+                new MasterLostEvent(epoch, cause), () -> endedPromotion != null && endedPromotion.delivered);
     }
 
     /** Reports that this node has become master of the partitions, each in the given epoch. */
@@ -176,7 +177,11 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
         };
     }
 
-    /** Logs the start or the end of panic, the state in which so many nodes look sick that none is ejected. */
+    /**
+     * Logs the start or the end of panic mode. Normally a node whose calls fail or are slow is <em>sick</em>, and is
+     * <em>ejected</em>, which means that calls avoid the node. In panic mode, so many nodes are sick that none is
+     * ejected.
+     */
     public void panicChanged(boolean panic, int sick, int living) {
         if (panic) {
             log.warn(
@@ -207,11 +212,11 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
 
     /** Publishes an event without logging the event. */
     public void publish(Object event) {
-        application.publish(event, () -> true);
+        applicationEvents.publish(event, () -> true);
     }
 
     @Override
     public void close() {
-        application.close();
+        applicationEvents.close();
     }
 }

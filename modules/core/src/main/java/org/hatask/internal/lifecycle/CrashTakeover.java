@@ -23,14 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that the process of another node has died, without waiting for its session to expire. Every node keeps a link to the master
+ * Detects that the process of another node has died, without waiting for its session to expire. Every node keeps a link (a
+ * network connection) to the master
  * of the cluster and to a few other members, and the master keeps links to the masters of groups. A link closes when the peer's process
- * dies. If a new connection is then refused, a master is deposed, and any member is reported to {@link CrashWitnesses}.
+ * dies. If a new connection is then refused, a master is deposed (loses its mastership), and any member is reported to {@link CrashWitnesses}.
  *
  * <p>A paused, overloaded or disconnected process does not refuse connections. A refusal at an address that this node has never reached
  * is ignored, because the address may be wrong.
  *
- * <p>Called on the threads that deliver the changes. The monitor guards the state and orders the updates of the watched nodes.
+ * <p>Called on the threads that deliver the changes. Synchronization on this object guards the state and orders the updates of the watched nodes.
  */
 public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
@@ -44,19 +45,19 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     private final ClusterState cluster;
     private final MasterElection election;
-    private final Consumer<Node> groups;
-    private final BiConsumer<Node, Boolean> neighbours;
+    private final Consumer<Node> onGroupMasterDied;
+    private final BiConsumer<Node, Boolean> onNeighbourChecked;
     private final WatchRegistrar links;
-    private final Predicate<Node> linked;
+    private final Predicate<Node> hasOutgoingLink;
 
     /** The incarnations of the watched nodes that this node has reached. */
-    private final Set<String> reached = new HashSet<>();
+    private final Set<String> reachedIncarnations = new HashSet<>();
 
     /** The incarnations for which no further warning about a wrong address is logged. */
-    private final Set<String> warned = new HashSet<>();
+    private final Set<String> warnedIncarnations = new HashSet<>();
 
     /** The last known master of the cluster. The member record of a master may be removed before the master record. */
-    private @Nullable Node master;
+    private @Nullable Node lastKnownMaster;
 
     /** Sets the watched nodes. Abstracts {@link LinkTransport#watch} for tests. */
     @FunctionalInterface
@@ -64,36 +65,42 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher);
     }
 
-    /** Starts watching. On the master of the cluster, {@code groups} is called with each master of a group whose process has died. */
+    /** Starts watching. On the master of the cluster, {@code onGroupMasterDied} is called with each master of a group whose process has died. */
     public CrashTakeover(
             ClusterState cluster,
             MasterElection election,
-            Consumer<Node> groups,
+            Consumer<Node> onGroupMasterDied,
             CrashWitnesses witnesses,
             LinkTransport transport) {
-        this(cluster, election, groups, witnesses::report, transport::watch, node -> transport.links().stream()
-                .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
+        this(
+                cluster,
+                election,
+                onGroupMasterDied,
+                witnesses::report,
+                transport::watch,
+                node -> transport.links().stream()
+                        .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
     }
 
     /**
      * Starts watching, with replaceable access to the links.
      *
-     * @param neighbours called with a watched member and whether that member refused a connection
-     * @param linked tests whether this node has an open outgoing link to a node
+     * @param onNeighbourChecked called with a watched member and whether that member refused a connection
+     * @param hasOutgoingLink tests whether this node has an open outgoing link to a node
      */
     public CrashTakeover(
             ClusterState cluster,
             MasterElection election,
-            Consumer<Node> groups,
-            BiConsumer<Node, Boolean> neighbours,
+            Consumer<Node> onGroupMasterDied,
+            BiConsumer<Node, Boolean> onNeighbourChecked,
             WatchRegistrar links,
-            Predicate<Node> linked) {
+            Predicate<Node> hasOutgoingLink) {
         this.cluster = cluster;
         this.election = election;
-        this.groups = groups;
-        this.neighbours = neighbours;
+        this.onGroupMasterDied = onGroupMasterDied;
+        this.onNeighbourChecked = onNeighbourChecked;
         this.links = links;
-        this.linked = linked;
+        this.hasOutgoingLink = hasOutgoingLink;
         cluster.addObserver(this::updateWatchedNodes);
     }
 
@@ -104,9 +111,9 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .distinct()
                 .toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
-        reached.retainAll(incarnations);
-        warned.retainAll(incarnations);
-        targets.stream().filter(linked).forEach(target -> reached.add(target.incarnation()));
+        reachedIncarnations.retainAll(incarnations);
+        warnedIncarnations.retainAll(incarnations);
+        targets.stream().filter(hasOutgoingLink).forEach(target -> reachedIncarnations.add(target.incarnation()));
         links.watch(targets, this);
     }
 
@@ -132,37 +139,38 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     private List<Node> masters(ClusterView view) {
         Master current = view.master();
         if (current == null) {
-            Node last = master;
+            Node last = lastKnownMaster;
             return last == null
                     ? List.of()
                     : view.members().stream().filter(last::isSameProcessAs).toList();
         }
         if (current.is(view.self())) {
-            master = null;
+            lastKnownMaster = null;
             Set<Assignment.Leader> leaders = view.assignment().leaders();
             return view.members().stream()
                     .filter(node -> !node.isSameProcessAs(view.self())
                             && leaders.stream().anyMatch(leader -> leader.is(node)))
                     .toList();
         }
-        master = view.masterNode().orElse(master);
-        return master == null ? List.of() : List.of(master);
+        lastKnownMaster = view.masterNode().orElse(lastKnownMaster);
+        return lastKnownMaster == null ? List.of() : List.of(lastKnownMaster);
     }
 
     @Override
     public void onConnectionRefused(Node target) {
         boolean wasReached;
         synchronized (this) {
-            if (reached.contains(target.incarnation())
+            if (reachedIncarnations.contains(target.incarnation())
                     && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
-                neighbours.accept(target, true);
+                onNeighbourChecked.accept(target, true);
             }
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
-                reached.remove(target.incarnation()); // If the node is elected later, the node must be alive.
+                reachedIncarnations.remove(
+                        target.incarnation()); // If the node is elected later, the node must be alive.
                 return;
             }
-            wasReached = reached.contains(target.incarnation());
-            if (!wasReached && !warned.add(target.incarnation())) {
+            wasReached = reachedIncarnations.contains(target.incarnation());
+            if (!wasReached && !warnedIncarnations.add(target.incarnation())) {
                 return;
             }
         }
@@ -178,18 +186,19 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
             election.reportMasterDead(current);
         } else if (current != null && current.is(view.self())) {
             synchronized (this) {
-                reached.remove(target.incarnation()); // Avoid deposing the node repeatedly if the node is alive.
-                warned.add(target.incarnation()); // The address was correct, so do not warn.
+                reachedIncarnations.remove(
+                        target.incarnation()); // Avoid deposing the node repeatedly if the node is alive.
+                warnedIncarnations.add(target.incarnation()); // The address was correct, so do not warn.
             }
-            groups.accept(target);
+            onGroupMasterDied.accept(target);
         }
     }
 
     @Override
     public void onConnected(Node target) {
         synchronized (this) {
-            reached.add(target.incarnation());
-            neighbours.accept(target, false);
+            reachedIncarnations.add(target.incarnation());
+            onNeighbourChecked.accept(target, false);
         }
         Master current = cluster.view().master();
         if (current != null && current.is(target)) {

@@ -72,14 +72,14 @@ public final class LocalCluster implements HaCluster {
 
     @Override
     public List<HaPartition> partitions(String group) {
-        Assignment now = cluster.view().assignment();
-        List<Assignment.PartitionState> states = now.groups().getOrDefault(group, List.of());
-        List<HaPartition> owned = new ArrayList<>();
+        Assignment assignment = cluster.view().assignment();
+        List<Assignment.PartitionState> states = assignment.groups().getOrDefault(group, List.of());
+        List<HaPartition> partitionsWithMaster = new ArrayList<>();
         for (int number = 0; number < states.size(); number++) {
             Assignment.PartitionState state = states.get(number);
-            Assignment.EpochChange change = now.changes().get(state.epoch());
+            Assignment.EpochChange change = assignment.changes().get(state.epoch());
             if (state.master() != null && change != null) {
-                owned.add(new HaPartition(
+                partitionsWithMaster.add(new HaPartition(
                         new Partition(group, number).toString(),
                         state.master().nodeId(),
                         state.epoch(),
@@ -87,7 +87,7 @@ public final class LocalCluster implements HaCluster {
                         change.cause()));
             }
         }
-        return List.copyOf(owned);
+        return List.copyOf(partitionsWithMaster);
     }
 
     private Partition partition(String group, @Nullable Object key) {

@@ -21,12 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the promotion and demotion of this node. A promotion starts the {@link MasterDuties}, then admits master tasks, and then
- * notifies the application. A demotion stops master tasks, then stops the duties, and then notifies the application.
+ * Carries out the promotion and demotion of this node as master of the cluster. The <em>duties</em> ({@link
+ * MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @PrimaryOnly} beans.
+ * <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
  *
- * <p>The election calls this class on the election's thread, where only flags are set. The duties may be slow, so they run one after
- * the other on the {@code duties} thread. The node can lose the mastership between any two steps. Admission therefore checks the lease
- * itself, so that no master task starts by mistake.
+ * <ul>
+ *   <li>A promotion starts the duties, opens admission, and then notifies the application.
+ *   <li>A demotion closes admission, interrupts the {@code MASTER} tasks, stops the duties, and then notifies the
+ *       application.
+ *   <li>A hand-over first drains the {@code MASTER} tasks, and then stops the duties.
+ * </ul>
+ *
+ * <p>The election calls this class on the election's thread, which must not block. Starting and stopping the duties may
+ * be slow, so these steps run in order on a separate <em>transition thread</em>. The node can lose the mastership
+ * between any two steps. So open admission is not enough for a task to start: the executor also checks for each task
+ * that the master's lease has not expired.
  */
 public final class MasterRole implements MastershipListener, Supervised {
 
@@ -34,26 +43,30 @@ public final class MasterRole implements MastershipListener, Supervised {
 
     private final Supplier<RoleCollaborators> collaborators;
     private final MastershipListener listener;
-    private final Executor duties;
+    private final Executor transitionThread;
     private final Drains.DrainLimits limits;
-    private final FirstError errors = new FirstError("a promotion or demotion of this node");
+    private final FirstError firstError = new FirstError("a promotion or demotion of this node");
 
-    /** The period whose duties are running, or null. Owned by the duties thread. */
+    /** The period whose duties are running, or null. Owned by the transition thread. */
     private @Nullable MastershipPeriod promotedPeriod;
 
     /** The latest period. Written by the election's thread. */
-    private volatile @Nullable MastershipPeriod current;
+    private volatile @Nullable MastershipPeriod latestPeriod;
 
     private volatile boolean active;
 
-    /** One uninterrupted period as master. The same epoch can have several periods. The monitor guards the state of the period. */
+    /**
+     * One uninterrupted period as master, from {@link #onGained} to the loss or hand-over. One epoch can have several
+     * periods: if the lease expires and is then renewed, the node is master again in the same epoch. The synchronized
+     * methods guard {@code ended} and {@code promotingThread}.
+     */
     private static final class MastershipPeriod {
 
         private final long epoch;
         private boolean ended;
         private @Nullable Thread promotingThread;
 
-        /** Whether the listener was notified of the promotion. Owned by the duties thread. */
+        /** Whether the listener was notified of the promotion. Owned by the transition thread. */
         private boolean listenerNotified;
 
         MastershipPeriod(long epoch) {
@@ -61,7 +74,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         }
 
         /** Registers the current thread as the promoting thread. Returns false if the period has already ended. */
-        synchronized boolean startPromotion() {
+        synchronized boolean tryStartPromotion() {
             if (!ended) {
                 promotingThread = Thread.currentThread();
             }
@@ -69,7 +82,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         }
 
         /** Unregisters the promoting thread and returns whether the period has ended. Clears an interrupt from {@link #markEnded}. */
-        synchronized boolean finishPromotion() {
+        synchronized boolean finishPromotionAndCheckEnded() {
             promotingThread = null;
             if (ended) {
                 Thread.interrupted();
@@ -95,40 +108,43 @@ public final class MasterRole implements MastershipListener, Supervised {
      *
      * @param executor executes tasks
      * @param election releases the mastership if the promotion fails
-     * @param operations records the results of operator commands
-     * @param duties the additional work of a master
+     * @param commandHandler records the results of operator commands
+     * @param duties starts and stops the {@code @PrimaryOnly} beans, if there are any
      */
     public record RoleCollaborators(
-            TaskExecutor executor, MasterElection election, CommandHandler operations, MasterDuties duties) {}
+            TaskExecutor executor, MasterElection election, CommandHandler commandHandler, MasterDuties duties) {}
 
     /**
      * Creates the role.
      *
-     * @param listener notified on the duties thread after a promotion or demotion has completed. The start of a hand-over is reported
+     * @param listener notified on the transition thread after a promotion or demotion has completed. The start of a hand-over is reported
      *     on the election's thread, and the hand-over does not wait for the listener's result
-     * @param duties an executor with a single thread
+     * @param singleThread provides the transition thread
      */
     public MasterRole(
             Supplier<RoleCollaborators> collaborators,
             MastershipListener listener,
-            Executor duties,
+            Executor singleThread,
             Drains.DrainLimits limits) {
         this.collaborators = collaborators;
         this.listener = listener;
-        this.duties = step -> duties.execute(() -> {
+        this.transitionThread = step -> singleThread.execute(() -> {
             try {
                 step.run();
             } catch (RuntimeException | Error e) {
-                errors.report(e);
+                firstError.report(e);
             }
         });
         this.limits = limits;
     }
 
-    /** Fails if an {@link Error} left the node half promoted or half demoted. */
+    /**
+     * Returns a description of the {@link Error} that left this node half promoted or half demoted, or null if there
+     * was none.
+     */
     @Override
     public @Nullable String check() {
-        return errors.check();
+        return firstError.check();
     }
 
     /** Resolves the collaborators in advance, so that calls that wait for a new master are not delayed. */
@@ -144,11 +160,11 @@ public final class MasterRole implements MastershipListener, Supervised {
     @Override
     public void onGained(long epoch) {
         MastershipPeriod period = new MastershipPeriod(epoch);
-        current = period;
+        latestPeriod = period;
         if (collaborators.get().duties() == MasterDuties.NONE) {
             openAdmission(period);
         }
-        duties.execute(() -> promote(period));
+        transitionThread.execute(() -> promote(period));
     }
 
     private void openAdmission(MastershipPeriod period) {
@@ -166,19 +182,19 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     private void promote(MastershipPeriod period) {
-        if (!period.startPromotion()) {
+        if (!period.tryStartPromotion()) {
             return;
         }
-        RoleCollaborators engine = collaborators.get();
+        RoleCollaborators components = collaborators.get();
         promotedPeriod = period;
         Throwable problem = null;
         try {
-            engine.duties().onPromoted(period.epoch);
+            components.duties().onPromoted(period.epoch);
         } catch (Exception | Error e) {
             promotedPeriod = null;
             problem = e;
         }
-        if (period.finishPromotion()) {
+        if (period.finishPromotionAndCheckEnded()) {
             return; // The demotion is already queued.
         }
         if (problem != null) {
@@ -188,14 +204,14 @@ public final class MasterRole implements MastershipListener, Supervised {
                     period.epoch,
                     reason,
                     problem);
-            engine.operations().onPromotionFailed(reason);
-            engine.election().release(period.epoch, "its promotion failed: " + reason);
+            components.commandHandler().onPromotionFailed(reason);
+            components.election().release(period.epoch, "its promotion failed: " + reason);
             return;
         }
-        if (engine.duties() != MasterDuties.NONE) {
+        if (components.duties() != MasterDuties.NONE) {
             openAdmission(period);
         }
-        engine.operations().onPromoted(period.epoch);
+        components.commandHandler().onPromoted(period.epoch);
         period.listenerNotified = true;
         listener.onGained(period.epoch);
     }
@@ -204,9 +220,9 @@ public final class MasterRole implements MastershipListener, Supervised {
     public void onLost(long epoch, String cause) {
         MastershipPeriod period = endCurrentPeriod();
         collaborators.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
-        duties.execute(() -> {
+        transitionThread.execute(() -> {
             demote(period);
-            collaborators.get().operations().onDemoted();
+            collaborators.get().commandHandler().onDemoted();
             if (period != null && period.listenerNotified) {
                 period.listenerNotified = false;
                 listener.onLost(epoch, cause);
@@ -215,7 +231,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     private @Nullable MastershipPeriod endCurrentPeriod() {
-        MastershipPeriod period = current;
+        MastershipPeriod period = latestPeriod;
         if (period != null) {
             period.markEnded();
         }
@@ -242,30 +258,30 @@ public final class MasterRole implements MastershipListener, Supervised {
     @Override
     public CompletableFuture<?> onHandOver(long epoch, String cause) {
         // Admission stays open: the drain decides which calls are still served.
-        MastershipPeriod period = current;
+        MastershipPeriod period = latestPeriod;
         if (period != null) {
             period.markEnded();
         }
         active = false;
         listener.onHandOver(epoch, cause);
-        CompletableFuture<Void> demoted = collaborators
+        CompletableFuture<Void> demotion = collaborators
                 .get()
                 .executor()
                 .drains()
                 .handOver(Partition.CLUSTER, epoch, limits)
-                .thenRunAsync(() -> demote(period), duties);
-        demoted.whenComplete((done, error) -> errors.report(error));
-        logIfDemotionHangs(demoted, epoch);
-        return demoted;
+                .thenRunAsync(() -> demote(period), transitionThread);
+        demotion.whenComplete((done, error) -> firstError.report(error));
+        logIfDemotionHangs(demotion, epoch);
+        return demotion;
     }
 
     /**
-     * Logs an error if the demotion takes too long. The hand-over keeps waiting, because two nodes that both run the master's beans
-     * would be worse than none.
+     * Logs an error if the demotion takes too long. The hand-over keeps waiting, because running the master's beans on two
+     * nodes at once would be worse than running them nowhere.
      */
-    private void logIfDemotionHangs(CompletableFuture<Void> demoted, long epoch) {
+    private void logIfDemotionHangs(CompletableFuture<Void> demotion, long epoch) {
         Duration limit = limits.total().multipliedBy(2);
-        demoted.copy().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
+        demotion.copy().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
             if (error instanceof TimeoutException) {
                 log.error(
                         "The demotion of the master of epoch {} has not finished after {}, because a bean does not stop. The "

@@ -57,7 +57,7 @@ public final class NodeLifecycle implements SmartLifecycle {
     private final ClusterState cluster;
     private final Supplier<Node> self;
     private final Coordination coordination;
-    private final Runnable admission;
+    private final Runnable awaitJoinPermission;
     private final Membership membership;
     private final MasterElection election;
     private final StoreGroups groups;
@@ -74,7 +74,7 @@ public final class NodeLifecycle implements SmartLifecycle {
      * Creates the lifecycle.
      *
      * @param self describes this node; called at startup, when the port is known
-     * @param admission waits until this node may join, and fails the startup if joining is not allowed
+     * @param awaitJoinPermission waits until this node may join, and fails the startup if joining is not allowed
      * @param awaitCalls blocks until the calls that this node has made have finished, at most for the given time
      * @param runsElsewhere tests whether another node is up and can execute a task
      * @param manualElection whether only an operator chooses the master
@@ -84,7 +84,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             ClusterState cluster,
             Supplier<Node> self,
             Coordination coordination,
-            Runnable admission,
+            Runnable awaitJoinPermission,
             Membership membership,
             MasterElection election,
             StoreGroups groups,
@@ -98,7 +98,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         this.cluster = cluster;
         this.self = self;
         this.coordination = coordination;
-        this.admission = admission;
+        this.awaitJoinPermission = awaitJoinPermission;
         this.membership = membership;
         this.election = election;
         this.groups = groups;
@@ -125,7 +125,7 @@ public final class NodeLifecycle implements SmartLifecycle {
         cluster.setSelf(node);
         log.info("Node {} (incarnation {}) joins cluster '{}'", node, node.incarnation(), clusterName);
         coordination.start();
-        admission.run();
+        awaitJoinPermission.run();
         membership.start();
         election.start();
         groups.start();
@@ -142,7 +142,7 @@ public final class NodeLifecycle implements SmartLifecycle {
 
         // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
         // deadline.
-        CompletableFuture<Boolean> drained = executor.drains().shutDown(node.id(), limits, new OtherMembers());
+        CompletableFuture<Boolean> nodeDrain = executor.drains().shutDown(node.id(), limits, new OtherMembers());
         cluster.setSelf(node);
         membership.publishSelf();
         if (cluster.view().members().size() > 1
@@ -152,8 +152,8 @@ public final class NodeLifecycle implements SmartLifecycle {
         CompletableFuture<Void> groupsHandedOver = groups.resign();
         election.resign("shutdown of " + node.id(), until(deadline));
         await(groupsHandedOver, until(deadline));
-        long handedOver = System.nanoTime();
-        await(drained, until(deadline));
+        long handedOverNanos = System.nanoTime();
+        await(nodeDrain, until(deadline));
         transport.goAway();
         awaitCalls.accept(until(drainEnd));
 
@@ -165,13 +165,14 @@ public final class NodeLifecycle implements SmartLifecycle {
                         + " (both measured from the start of the shutdown)",
                 node.id(),
                 clusterName,
-                Durations.format(Duration.ofMillis((handedOver - start) / 1_000_000)),
+                Durations.format(Duration.ofMillis((handedOverNanos - start) / 1_000_000)),
                 Durations.format(Duration.ofMillis((System.nanoTime() - start) / 1_000_000)));
     }
 
     /**
-     * Delays the resignation, which is final. Nodes that stop together at first regard each other as successors. Until they resign,
-     * they accept the masterships that the running tasks still need. Hand-overs to a node that is up are not delayed.
+     * Delays the resignation, after which this node never accepts a mastership again. Nodes that stop at the same
+     * moment at first regard each other as successors. If they all resigned at once, their running tasks would have no
+     * master to call. Hand-overs to a node that is not stopping are not delayed.
      */
     private void delayResignation(long drainEnd) {
         long deadline = System.nanoTime()

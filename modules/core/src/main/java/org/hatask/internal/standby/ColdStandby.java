@@ -35,6 +35,8 @@ import org.springframework.core.Ordered;
  * Creates and starts the {@code @PrimaryOnly} beans (the marked beans) on promotion, and stops and destroys them on
  * demotion.
  *
+ * <p>With cold standby, the master is called the <em>primary</em>, and the other nodes are on <em>standby</em>.
+ *
  * <p>A promotion creates the beans in dependency order, starts the lifecycle beans by phase, and starts
  * {@code @Scheduled} methods last. A demotion runs these steps in reverse. If a step of a promotion fails, all beans
  * are stopped and destroyed before the failure is reported.
@@ -46,7 +48,7 @@ public final class ColdStandby
         implements MasterDuties, SmartLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
 
     private static final Logger log = LoggerFactory.getLogger(ColdStandby.class);
-    private static final Duration SLOW = Duration.ofSeconds(1);
+    private static final Duration SLOW_STEP_THRESHOLD = Duration.ofSeconds(1);
 
     private final ConfigurableApplicationContext context;
     private final PrimaryScope scope;
@@ -57,7 +59,7 @@ public final class ColdStandby
     private final Progress progress = new Progress();
 
     /** Released when the application has started all beans that are not marked. */
-    private final CountDownLatch refreshed = new CountDownLatch(1);
+    private final CountDownLatch contextRefreshed = new CountDownLatch(1);
 
     private volatile StandbyStatus status;
     private volatile boolean running;
@@ -118,7 +120,7 @@ public final class ColdStandby
         setState(StandbyState.STARTING);
         scope.phase(ScopePhase.OPENING);
         try {
-            refreshed.await();
+            contextRefreshed.await();
             log.info("Promotion to primary in epoch {}: starting {} @PrimaryOnly beans", epoch, status.total());
             createAll();
             lifecycles.onRefresh();
@@ -146,9 +148,9 @@ public final class ColdStandby
             }
         }
         for (MarkedBean bean : scope.oldestFirst()) {
-            if (scope.existing(bean) instanceof SmartInitializingSingleton complete) {
+            if (scope.existing(bean) instanceof SmartInitializingSingleton initializingBean) {
                 progress.startStep(bean);
-                complete.afterSingletonsInstantiated();
+                initializingBean.afterSingletonsInstantiated();
                 progress.finishStep(bean);
             }
         }
@@ -171,7 +173,7 @@ public final class ColdStandby
 
     private HaException rollBack(Throwable error, long start) {
         scope.busy().disableInterrupts();
-        String bean = progress.failing;
+        String bean = progress.failingBean;
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
         String reason = closed
                 ? "the application is stopping"
@@ -233,11 +235,11 @@ public final class ColdStandby
             return;
         }
         long start = nanoTime.getAsLong();
-        List<MarkedBean> created = scope.newestFirst();
-        log.info("{}: stopping {} @PrimaryOnly beans", cause, created.size());
+        List<MarkedBean> createdBeans = scope.newestFirst();
+        log.info("{}: stopping {} @PrimaryOnly beans", cause, createdBeans.size());
         stopAndDestroyAll();
         setState(StandbyState.STANDBY);
-        log.info("Stopped {} @PrimaryOnly beans in {}", created.size(), Durations.format(elapsedSince(start)));
+        log.info("Stopped {} @PrimaryOnly beans in {}", createdBeans.size(), Durations.format(elapsedSince(start)));
     }
 
     /** Never throws. The failure of a bean is logged, and the remaining beans are still stopped. */
@@ -257,7 +259,7 @@ public final class ColdStandby
             scope.destroy(bean);
             progress.markDestroyed(bean.name());
             Duration took = elapsedSince(start);
-            if (took.compareTo(SLOW) > 0) {
+            if (took.compareTo(SLOW_STEP_THRESHOLD) > 0) {
                 log.info("Bean '{}' took {} to be destroyed", bean.name(), Durations.format(took));
             }
         }
@@ -332,7 +334,7 @@ public final class ColdStandby
             return;
         }
         if (event instanceof ContextRefreshedEvent) {
-            refreshed.countDown();
+            contextRefreshed.countDown();
         } else if (event instanceof ContextClosedEvent) {
             closed = true;
             if (scope.phase() == ScopePhase.OPENING) {
@@ -361,31 +363,31 @@ public final class ColdStandby
     /** Tracks which bean is being created, started or stopped, and updates the status. Guarded by the scope's lock. */
     private final class Progress implements PrimaryScope.CreationListener, MarkedLifecycles.StartStopListener {
 
-        private final Set<String> ready = new HashSet<>();
+        private final Set<String> readyBeans = new HashSet<>();
         private final ArrayDeque<BeanStep> steps = new ArrayDeque<>();
 
         /** The innermost bean with an unfinished step. After an exception, this is the bean that failed. */
-        private @Nullable String failing;
+        private @Nullable String failingBean;
 
         private record BeanStep(String bean, long since) {}
 
         void reset() {
-            ready.clear();
+            readyBeans.clear();
             steps.clear();
-            failing = null;
+            failingBean = null;
             publish();
         }
 
         void startStep(MarkedBean bean) {
             steps.addLast(new BeanStep(bean.name(), nanoTime.getAsLong()));
-            failing = bean.name();
+            failingBean = bean.name();
             publish();
         }
 
         void finishStep(MarkedBean bean) {
             BeanStep step = steps.pollLast();
-            failing = steps.isEmpty() ? null : steps.getLast().bean();
-            if (step != null && elapsedSince(step.since()).compareTo(SLOW) > 0) {
+            failingBean = steps.isEmpty() ? null : steps.getLast().bean();
+            if (step != null && elapsedSince(step.since()).compareTo(SLOW_STEP_THRESHOLD) > 0) {
                 log.info(
                         "Bean '{}' took {} to be created or started",
                         bean.name(),
@@ -395,19 +397,19 @@ public final class ColdStandby
         }
 
         void markDestroyed(String name) {
-            ready.remove(name);
+            readyBeans.remove(name);
             steps.clear();
             publish();
         }
 
         private void publish() {
             status = status.withProgress(
-                    ready.size(), steps.isEmpty() ? null : steps.getLast().bean());
+                    readyBeans.size(), steps.isEmpty() ? null : steps.getLast().bean());
         }
 
         private void ready(MarkedBean bean) {
             if (!bean.lazy()) {
-                ready.add(bean.name());
+                readyBeans.add(bean.name());
             }
         }
 
@@ -427,12 +429,12 @@ public final class ColdStandby
             }
         }
 
-        /** Keeps {@link #failing} during a promotion, because the exception also passes through the dependent beans. */
+        /** Keeps {@link #failingBean} during a promotion, because the exception also passes through the dependent beans. */
         @Override
         public void creationFailed(MarkedBean bean) {
             steps.pollLast();
             if (scope.phase() == ScopePhase.OPEN) {
-                failing = null;
+                failingBean = null;
             }
             publish();
         }
@@ -448,7 +450,7 @@ public final class ColdStandby
             finishStep(bean);
         }
 
-        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failing}. */
+        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failingBean}. */
         @Override
         public void stopping(MarkedBean bean) {
             steps.clear();

@@ -15,6 +15,8 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
  *
  * <p>One post-processor before Spring's scheduling processor wraps the bean in an object that Spring ignores. A second
  * one directly after Spring's processor unwraps the bean, so no other processor sees the wrapper.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class DeferredSchedules {
 

@@ -15,6 +15,8 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
  *
  * <p>The bean factory has registered the dependencies of a constructor or factory method before instantiation, and
  * those of fields and setters before initialization. This class hooks into both points.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 record DependenciesFirst(PrimaryScope scope, InstantiationStrategy delegate)
         implements InstantiationStrategy, BeanPostProcessor {

@@ -14,6 +14,8 @@ import org.springframework.context.support.DefaultLifecycleProcessor;
  * Starts and stops the marked beans that implement {@link Lifecycle}, by Spring's usual rules: phases, dependencies,
  * {@code isAutoStartup}, and stop callbacks with a timeout. The context's own lifecycle processor ignores these beans,
  * because only proxy factories are registered under their names. Guarded by the lock of {@link PrimaryScope}.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class MarkedLifecycles extends DefaultLifecycleProcessor {
 

@@ -26,6 +26,8 @@ import org.springframework.util.ReflectionUtils;
  * The innermost advice of a marked bean's proxy. Forwards a call to the bean if the bean exists on this node, and
  * otherwise throws or returns a default. The bean is looked up only here, because outer advice may delay the call, for
  * example until there is a new primary. Thread-safe.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class PrimaryGate implements MethodInterceptor {
 

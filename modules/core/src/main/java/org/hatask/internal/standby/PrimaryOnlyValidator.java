@@ -30,28 +30,28 @@ import org.springframework.util.ReflectionUtils;
  */
 record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
 
-    private static final String UNMARK =
+    private static final String REMOVE_ANNOTATION_REMEDY =
             "Remove @PrimaryOnly from this bean, and mark the beans that contain the business logic instead.";
 
     private static final String PART_OF_THE_CONTAINER =
             "is Spring infrastructure, which every node needs before a promotion";
 
-    private static final Map<String, String> TYPES = new LinkedHashMap<>();
+    private static final Map<String, String> REASONS_BY_REFUSED_TYPE = new LinkedHashMap<>();
 
     static {
-        TYPES.put(BeanPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
-        TYPES.put(BeanFactoryPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
-        TYPES.put(Advisor.class.getName(), PART_OF_THE_CONTAINER);
+        REASONS_BY_REFUSED_TYPE.put(BeanPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
+        REASONS_BY_REFUSED_TYPE.put(BeanFactoryPostProcessor.class.getName(), PART_OF_THE_CONTAINER);
+        REASONS_BY_REFUSED_TYPE.put(Advisor.class.getName(), PART_OF_THE_CONTAINER);
         String queriedEarly = "is a listener that Spring queries for its event types before a promotion";
-        TYPES.put(GenericApplicationListener.class.getName(), queriedEarly);
-        TYPES.put(SmartApplicationListener.class.getName(), queriedEarly);
+        REASONS_BY_REFUSED_TYPE.put(GenericApplicationListener.class.getName(), queriedEarly);
+        REASONS_BY_REFUSED_TYPE.put(SmartApplicationListener.class.getName(), queriedEarly);
         String web = "is started by the web server, which runs on every node";
-        TYPES.put("jakarta.servlet.Filter", web);
-        TYPES.put("jakarta.servlet.Servlet", web);
-        TYPES.put("org.springframework.boot.web.servlet.ServletContextInitializer", web);
+        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Filter", web);
+        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Servlet", web);
+        REASONS_BY_REFUSED_TYPE.put("org.springframework.boot.web.servlet.ServletContextInitializer", web);
     }
 
-    private static final Map<String, String> ANNOTATIONS = Map.of(
+    private static final Map<String, String> REASONS_BY_REFUSED_ANNOTATION = Map.of(
             Configuration.class.getName(),
             PART_OF_THE_CONTAINER,
             "org.aspectj.lang.annotation.Aspect",
@@ -59,7 +59,7 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.boot.context.properties.ConfigurationProperties",
             "holds configuration properties, which every node needs");
 
-    private static final Set<String> LISTENERS = Set.of(
+    private static final Set<String> LISTENER_ANNOTATIONS = Set.of(
             "org.springframework.jms.annotation.JmsListener",
             "org.springframework.kafka.annotation.KafkaListener",
             "org.springframework.amqp.rabbit.annotation.RabbitListener",
@@ -89,15 +89,15 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
                     "Mark the beans that use this bean, or declare it with a @Bean method that returns the"
                             + " object itself.");
         }
-        TYPES.forEach((refused, why) -> {
+        REASONS_BY_REFUSED_TYPE.forEach((refused, why) -> {
             if (isOfType(type, refused)) {
-                throw invalid(name, type, why, UNMARK);
+                throw invalid(name, type, why, REMOVE_ANNOTATION_REMEDY);
             }
         });
         MergedAnnotations annotations = MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY);
-        ANNOTATIONS.forEach((refused, why) -> {
+        REASONS_BY_REFUSED_ANNOTATION.forEach((refused, why) -> {
             if (annotations.isPresent(refused)) {
-                throw invalid(name, type, why, UNMARK);
+                throw invalid(name, type, why, REMOVE_ANNOTATION_REMEDY);
             }
         });
         checkDeclaresNoBeans(name, type);
@@ -126,7 +126,11 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
     private void checkDeclaresNoBeans(String name, Class<?> type) {
         for (String other : beans.getBeanDefinitionNames()) {
             if (name.equals(beans.getBeanDefinition(other).getFactoryBeanName())) {
-                throw invalid(name, type, "declares other beans, such as '" + other + "', which depend on it", UNMARK);
+                throw invalid(
+                        name,
+                        type,
+                        "declares other beans, such as '" + other + "', which depend on it",
+                        REMOVE_ANNOTATION_REMEDY);
             }
         }
     }
@@ -154,7 +158,7 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
     private static boolean isListener(Method method) {
         return Arrays.stream(method.getAnnotations())
                 .map(Annotation::annotationType)
-                .anyMatch(type -> LISTENERS.contains(type.getName()));
+                .anyMatch(type -> LISTENER_ANNOTATIONS.contains(type.getName()));
     }
 
     private static boolean isOfType(Class<?> type, String name) {

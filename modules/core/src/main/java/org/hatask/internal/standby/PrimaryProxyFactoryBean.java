@@ -17,6 +17,8 @@ import org.springframework.util.ClassUtils;
  * Creates the proxy that is registered under the name of a marked bean. Extends {@link ScopedProxyFactoryBean}, because
  * other code recognizes scoped proxies by that type. Unlike Spring's proxy, this proxy looks up the bean only in the
  * innermost advice. A task call must reach the dispatcher even if the bean does not exist on this node.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 @SuppressWarnings("serial")
 final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements BeanClassLoaderAware {

@@ -27,6 +27,8 @@ import org.springframework.beans.factory.config.Scope;
  *
  * <p>A thread must hold {@link #lock} to create or destroy beans. That is the thread that promotes or demotes, or the
  * first caller of a lazy bean. Calls of existing beans need no lock.
+ *
+ * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class PrimaryScope implements Scope {
 
@@ -56,26 +58,26 @@ final class PrimaryScope implements Scope {
     }
 
     private final ConfigurableListableBeanFactory beans;
-    private final Map<String, MarkedBean> marked;
+    private final Map<String, MarkedBean> markedBeans;
     private final DeferredSchedules schedules = new DeferredSchedules(this);
     private final Map<String, Object> instances = new ConcurrentHashMap<>();
 
     // The lock guards the four collections below.
     private final ReentrantLock lock = new ReentrantLock();
     private final Deque<MarkedBean> newestFirst = new ArrayDeque<>();
-    private final Map<String, Runnable> destructions = new LinkedHashMap<>();
+    private final Map<String, Runnable> destructionCallbacks = new LinkedHashMap<>();
     private final Map<String, Set<MarkedBean>> injectedDependencies = new HashMap<>();
-    private final Set<String> creating = new LinkedHashSet<>();
+    private final Set<String> beansInCreation = new LinkedHashSet<>();
 
-    private final BusyThreads busy = new BusyThreads();
+    private final BusyThreads busyThreads = new BusyThreads();
 
     private volatile @Nullable CreationListener listener;
 
     private volatile ScopePhase phase = ScopePhase.CLOSED;
 
-    PrimaryScope(ConfigurableListableBeanFactory beans, Map<String, MarkedBean> marked) {
+    PrimaryScope(ConfigurableListableBeanFactory beans, Map<String, MarkedBean> markedBeans) {
         this.beans = beans;
-        this.marked = marked;
+        this.markedBeans = markedBeans;
     }
 
     void listener(CreationListener newListener) {
@@ -99,14 +101,14 @@ final class PrimaryScope implements Scope {
     }
 
     BusyThreads busy() {
-        return busy;
+        return busyThreads;
     }
 
     /** Returns the marked bean with this target name, or null if the name belongs to another bean. */
     @Nullable
     MarkedBean findByTargetName(@Nullable String targetName) {
         return ScopedProxyUtils.isScopedTarget(targetName)
-                ? marked.get(ScopedProxyUtils.getOriginalBeanName(targetName))
+                ? markedBeans.get(ScopedProxyUtils.getOriginalBeanName(targetName))
                 : null;
     }
 
@@ -162,19 +164,19 @@ final class PrimaryScope implements Scope {
             return beans.getBean(bean.name());
         }
         lock.lock();
-        busy.enter();
+        busyThreads.enter();
         try {
             instance = instances.get(bean.name());
             return instance != null ? instance : mayCreate() ? create(bean, factory) : beans.getBean(bean.name());
         } finally {
-            busy.leave();
+            busyThreads.leave();
             lock.unlock();
         }
     }
 
     private Object create(MarkedBean bean, ObjectFactory<?> factory) {
         CreationListener current = Objects.requireNonNull(listener, "No creation listener is set");
-        creating.add(bean.name());
+        beansInCreation.add(bean.name());
         current.creating(bean);
         boolean done = false;
         try {
@@ -191,9 +193,9 @@ final class PrimaryScope implements Scope {
             current.created(bean, instance);
             return instance;
         } finally {
-            creating.remove(bean.name());
+            beansInCreation.remove(bean.name());
             if (!done) {
-                destructions.remove(bean.name());
+                destructionCallbacks.remove(bean.name());
                 current.creationFailed(bean);
             }
         }
@@ -207,7 +209,7 @@ final class PrimaryScope implements Scope {
         for (MarkedBean dependency : injectedDependencies.getOrDefault(bean.name(), dependencies(bean))) {
             // The registration also determines the order in which lifecycle beans start and stop.
             beans.registerDependentBean(dependency.name(), bean.name());
-            if (!creating.contains(dependency.name())) {
+            if (!beansInCreation.contains(dependency.name())) {
                 getOrCreate(dependency);
             }
         }
@@ -226,7 +228,7 @@ final class PrimaryScope implements Scope {
         for (String depending : List.of(bean.targetName(), bean.name())) {
             for (String name : beans.getDependenciesForBean(depending)) {
                 MarkedBean dependency =
-                        ScopedProxyUtils.isScopedTarget(name) ? findByTargetName(name) : marked.get(name);
+                        ScopedProxyUtils.isScopedTarget(name) ? findByTargetName(name) : markedBeans.get(name);
                 if (dependency != null && !dependency.equals(bean)) {
                     found.add(dependency);
                 }
@@ -237,13 +239,13 @@ final class PrimaryScope implements Scope {
 
     /** Returns whether the current thread is creating this bean. */
     boolean isCreating(MarkedBean bean) {
-        return lock.isHeldByCurrentThread() && creating.contains(bean.name());
+        return lock.isHeldByCurrentThread() && beansInCreation.contains(bean.name());
     }
 
     /** Destroys the bean. A failure of its destruction callbacks is only logged. */
     void destroy(MarkedBean bean) {
         String name = bean.name();
-        Runnable callback = destructions.remove(name);
+        Runnable callback = destructionCallbacks.remove(name);
         try {
             if (callback != null) {
                 callback.run();
@@ -268,7 +270,7 @@ final class PrimaryScope implements Scope {
 
     @Override
     public void registerDestructionCallback(String targetName, Runnable callback) {
-        destructions.put(ScopedProxyUtils.getOriginalBeanName(targetName), callback);
+        destructionCallbacks.put(ScopedProxyUtils.getOriginalBeanName(targetName), callback);
     }
 
     @Override
@@ -283,7 +285,7 @@ final class PrimaryScope implements Scope {
 
     /** Returns all marked beans, in the order of their definitions. */
     Collection<MarkedBean> marked() {
-        return marked.values();
+        return markedBeans.values();
     }
 
     /**

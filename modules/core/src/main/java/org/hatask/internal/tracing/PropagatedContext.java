@@ -87,8 +87,8 @@ public final class PropagatedContext implements CallerContext {
     }
 
     private final ContextRegistry registry;
-    private final Set<String> loggedUnsupported = ConcurrentHashMap.newKeySet();
-    private final Set<Object> loggedUncleared = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
+    private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
     public PropagatedContext(ContextRegistry registry) {
         this.registry = registry;
@@ -112,7 +112,7 @@ public final class PropagatedContext implements CallerContext {
         ValueKind kind = ValueKind.of(value);
         if (kind != null) {
             values.putObject(key).set(kind.name(), JSON.valueToTree(value));
-        } else if (loggedUnsupported.add(key)) {
+        } else if (loggedUnsupportedKeys.add(key)) {
             log.info(
                     "The context value '{}' is not propagated to tasks, because its type {} is not supported."
                             + " Register an accessor that returns a string, number, date, locale or map of strings",
@@ -177,7 +177,7 @@ public final class PropagatedContext implements CallerContext {
                     accessor.setValue();
                 }
             } catch (RuntimeException e) {
-                if (loggedUncleared.add(accessor.key())) {
+                if (loggedUnclearedKeys.add(accessor.key())) {
                     log.warn(
                             "The context value '{}' could not be cleared after a task; the next task may see it."
                                     + " Implement setValue() without parameters in its ThreadLocalAccessor",
@@ -188,8 +188,8 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private static void set(ThreadLocalAccessor<?> accessor, JsonNode named) {
-        for (Map.Entry<String, JsonNode> field : named.properties()) {
+    private static void set(ThreadLocalAccessor<?> accessor, JsonNode valueByKind) {
+        for (Map.Entry<String, JsonNode> field : valueByKind.properties()) {
             set(accessor, field.getKey(), field.getValue());
         }
     }

@@ -68,8 +68,8 @@ public final class TaskObservations implements TaskObserver {
 
     @Override
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
-        if (attempt.trace() instanceof ObservedAttempt here) {
-            return enter(here.observation, false);
+        if (attempt.trace() instanceof ObservedAttempt localAttempt) {
+            return enter(localAttempt.observation, false);
         }
         if (origin == AttemptOrigin.LOCAL) {
             return RunObserver.NONE;
@@ -89,7 +89,7 @@ public final class TaskObservations implements TaskObserver {
 
         private final Observation observation;
         private final boolean ownsObservation;
-        private final Observation.@Nullable Scope outer = registry.get().getCurrentObservationScope();
+        private final Observation.@Nullable Scope outerScope = registry.get().getCurrentObservationScope();
         private Observation.@Nullable Scope scope;
 
         ObservedRun(Observation observation, boolean ownsObservation) {
@@ -111,7 +111,7 @@ public final class TaskObservations implements TaskObserver {
 
         /** Restores the scope even if a handler has failed, because the thread is reused. */
         private void restoreOuterScope() {
-            registry.get().setCurrentObservationScope(outer);
+            registry.get().setCurrentObservationScope(outerScope);
         }
 
         @Override
@@ -131,17 +131,17 @@ public final class TaskObservations implements TaskObserver {
         }
 
         @Override
-        public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-            Map<String, String> headers = here ? Map.of() : new LinkedHashMap<>();
-            Supplier<Observation.Context> context = here ? Observation.Context::new : () -> senderContext(headers);
-            Observation observation =
-                    startChild(execution, ATTEMPT, context, created -> describeAttempt(created, attempt, node, here));
+        public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
+            Map<String, String> headers = isLocal ? Map.of() : new LinkedHashMap<>();
+            Supplier<Observation.Context> context = isLocal ? Observation.Context::new : () -> senderContext(headers);
+            Observation observation = startChild(
+                    execution, ATTEMPT, context, created -> describeAttempt(created, attempt, node, isLocal));
             return observation.isNoop() ? AttemptObserver.NONE : new ObservedAttempt(observation, headers);
         }
 
         @Override
-        public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
-            stop(execution, ending, error);
+        public void finished(CallResult result, @Nullable Throwable error, long tookNanos) {
+            stop(execution, result, error);
         }
     }
 
@@ -204,10 +204,10 @@ public final class TaskObservations implements TaskObserver {
         }
     }
 
-    private static void describeAttempt(Observation observation, Attempt attempt, Node node, boolean here) {
+    private static void describeAttempt(Observation observation, Attempt attempt, Node node, boolean isLocal) {
         describe(observation, attempt, " attempt");
         observation
-                .lowCardinalityKeyValue("ha.where", here ? "local" : "remote")
+                .lowCardinalityKeyValue("ha.where", isLocal ? "local" : "remote")
                 .highCardinalityKeyValue("ha.node", node.id());
     }
 
@@ -243,13 +243,13 @@ public final class TaskObservations implements TaskObserver {
     private Observation startChild(
             Observation parent, String name, Supplier<Observation.Context> context, Consumer<Observation> description) {
         Observation[] started = {Observation.NOOP};
-        Observation.Scope outer = registry.get().getCurrentObservationScope();
+        Observation.Scope outerScope = registry.get().getCurrentObservationScope();
         guarded(() -> {
             try (Observation.Scope scope = parent.openScope()) {
                 started[0] = start(name, context, description);
             }
         });
-        registry.get().setCurrentObservationScope(outer);
+        registry.get().setCurrentObservationScope(outerScope);
         return started[0];
     }
 

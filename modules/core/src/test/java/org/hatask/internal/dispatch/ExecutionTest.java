@@ -953,7 +953,7 @@ class ExecutionTest {
         for (int i = 0; i < 50; i++) {
             execution("any").next();
         }
-        assertThat(decisions.newestFirst()).hasSize(DecisionLog.KEPT);
+        assertThat(decisions.newestFirst()).hasSize(DecisionLog.CAPACITY);
     }
 
     @Test
