@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Finds waiting tasks that cannot start. Every node counts the tasks whose name is paused. The master also finds the tasks that no node can
  * execute, and logs one warning for each name and signature until the problem is resolved.
  *
- * <p>The monitor lets one thread refresh at a time; any thread may read the results.
+ * <p>This object's lock lets one thread refresh at a time; any thread may read the results.
  */
 final class BacklogMonitor {
 

@@ -34,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * record. If another node has changed the record, the step is applied again to the stored record, provided that the claim still exists.
  *
  * <p>Any thread may add a change. The writer's thread owns all other state.
+ *
+ * <p>A <em>step</em> is the function that derives a task's next record from its current record.
  */
 final class ChangeWriter implements AutoCloseable {
 

@@ -13,6 +13,8 @@ import org.slf4j.LoggerFactory;
  * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}, and repairs the differences. The comparison is
  * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no claim is
  * in progress. Stateless.
+ *
+ * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
  */
 record ClaimReconciler(
         TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {

@@ -33,7 +33,12 @@ final class ClaimedTasks {
     private final TaskExecutor executor;
     private final FairShares slots;
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
+
+    /**
+     * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
+     */
     private final Set<ClaimedTask> unrecorded = new LinkedHashSet<>();
+
     private Map<String, Integer> freedSlots = new HashMap<>();
     private CompletableFuture<Void> empty = CompletableFuture.completedFuture(null);
     private boolean closed;

@@ -72,7 +72,7 @@ final class Housekeeper {
         TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
         jobs.forEach(job -> steps.run(job::runIfDue));
         steps.throwIfFailed();
-        return jobs.stream().anyMatch(job -> job.more);
+        return jobs.stream().anyMatch(job -> job.hasWorkLeft);
     }
 
     private boolean failExpired() {
@@ -104,7 +104,7 @@ final class Housekeeper {
         private final Duration interval;
         private final BooleanSupplier batch;
         private long dueNanos;
-        private boolean more;
+        private boolean hasWorkLeft;
 
         /** @param batch runs one batch, and returns whether work is left */
         MaintenanceJob(Duration interval, BooleanSupplier batch) {
@@ -115,11 +115,11 @@ final class Housekeeper {
 
         void runIfDue() {
             long now = nanoTime.getAsLong();
-            if (more || now - dueNanos >= 0) {
+            if (hasWorkLeft || now - dueNanos >= 0) {
                 // Set before the batch runs, so that a failed batch is retried only after the interval.
                 dueNanos = now + interval.toNanos();
-                more = false;
-                more = batch.getAsBoolean();
+                hasWorkLeft = false;
+                hasWorkLeft = batch.getAsBoolean();
             }
         }
     }

@@ -20,7 +20,11 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
-/** Maps the outcome of an attempt to the change of the task's record. Thread-safe. */
+/**
+ * Maps the outcome of an attempt to the change of the task's record. Thread-safe.
+ *
+ * <p>Such a change is called a <em>step</em>: a function that derives the next record from the current record.
+ */
 final class OutcomeRules {
 
     /** The minimum delay before a task is due again after the busy executor of this node has refused the task. */

@@ -93,6 +93,10 @@ public final class TaskRuns {
                         .orElse(null);
     }
 
+    /**
+     * Returns whether the signature marks a dormant schedule, which is a schedule that no live node declares. Such a
+     * schedule is not meant to run.
+     */
     static boolean isDormantSignature(String signature) {
         return signature.startsWith(TaskRecord.DORMANT_PREFIX);
     }

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a store
  * outage, no lease is expired until every node has had time to renew its lease.
  *
- * <p>The monitor lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent collections.
+ * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent collections.
  */
 final class TaskSupervisor implements ClusterListener {
 

@@ -82,7 +82,10 @@ public final class Transaction {
         });
     }
 
-    /** Returns the first task with the name and idempotency key of this one that waits for the commit of the open transaction. */
+    /**
+     * Returns the task with the same name and idempotency key that already waits for the commit of the open
+     * transaction. If there is none, registers and returns the given task.
+     */
     static TaskRecord firstWithKey(TaskRecord task) {
         return TransactionScope.firstWithKey(task);
     }

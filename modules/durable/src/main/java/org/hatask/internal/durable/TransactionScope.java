@@ -15,15 +15,23 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Tracks whether one transaction of the application has committed, and which actions wait for its completion. The thread of the transaction
- * owns the instance. Needs spring-tx.
+ * Tracks whether one transaction of the application has committed, and which actions wait for its completion. This is a
+ * transaction synchronization, not a Spring bean scope. The thread of the transaction owns the instance. Needs
+ * spring-tx.
  *
- * <p>While Spring runs the callbacks of a completed transaction, Spring still reports an active transaction and keeps the connection bound
- * to the thread. A {@code @Transactional} method that is called there even participates in the completed transaction. A row that is written
- * on that connection is never committed.
+ * <p>After a commit, Spring runs the after-commit and after-completion callbacks. During these callbacks, Spring still
+ * reports an active transaction and keeps the connection bound to the thread. A {@code @Transactional} method that is
+ * called there even participates in the completed transaction. A row that is written on that connection is never
+ * committed. This class detects the situation in one of two ways:
  *
- * <p>A scope that {@link TransactionObserver} started tracks the commit exactly. For other transactions, the call stack shows whether such
- * a callback is running, and if so their connection is not used.
+ * <ol>
+ * <li>If {@link TransactionObserver} saw the transaction start, the scope exists from the start and records the commit.
+ * <li>Otherwise the scope is created at its first use and may have missed the commit. {@link #isWritable} then searches
+ *     the call stack for the Spring methods that run those callbacks.
+ * </ol>
+ *
+ * <p>Each action runs once: when the transaction completes, or when a rollback to a savepoint undoes the work that
+ * added the action.
  */
 public final class TransactionScope implements TransactionSynchronization {
 
@@ -38,7 +46,10 @@ public final class TransactionScope implements TransactionSynchronization {
 
     private final List<Consumer<Completion>> actions = new ArrayList<>();
 
-    /** The number of actions at each savepoint. A savepoint that is missing here is older than all actions. */
+    /**
+     * The number of actions that existed at each savepoint. A savepoint that was set before the first action has no
+     * entry.
+     */
     private final Map<Object, Integer> savepoints = new IdentityHashMap<>(2);
 
     /** The tasks that wait for the commit, by name and idempotency key. */
@@ -46,16 +57,23 @@ public final class TransactionScope implements TransactionSynchronization {
 
     private boolean committed;
 
-    /** Whether an action belongs to an enclosing transaction of another manager, which can commit although this one does not. */
+    /**
+     * Whether a write used the connection of an enclosing transaction of another transaction manager. That write can
+     * still be committed after this transaction rolls back, so the actions then receive UNKNOWN instead of ROLLED_BACK.
+     */
     private boolean joinedEnclosing;
 
+    /** The exception with which the commit must fail; null if the transaction may commit. */
     private @Nullable RuntimeException veto;
+
+    /** The first exception that an action has thrown. {@link FailureReport} throws it to the caller of the commit. */
     private @Nullable RuntimeException failureAfterCommit;
 
     private TransactionScope(@Nullable Set<Object> resources) {
         this.resources = resources;
     }
 
+    /** Creates the scope of a transaction that has just started and has bound the resources with these keys. */
     static void begin(Set<Object> resources) {
         if (TransactionSynchronizationManager.isSynchronizationActive() && current() == null) {
             TransactionSynchronizationManager.registerSynchronization(new TransactionScope(resources));
@@ -82,6 +100,7 @@ public final class TransactionScope implements TransactionSynchronization {
         return scope;
     }
 
+    /** Returns whether the calling thread is in a transaction that is not known to have committed. */
     static boolean isOpen() {
         if (!TransactionSynchronizationManager.isActualTransactionActive()
                 || !TransactionSynchronizationManager.isSynchronizationActive()) {
@@ -94,22 +113,26 @@ public final class TransactionScope implements TransactionSynchronization {
     /**
      * Returns whether a write to a resource will be committed or rolled back by the transaction that has bound the resource.
      *
-     * @param key under which a transaction manager has bound the resource to the calling thread
+     * @param resourceKey the key of the resource in {@link TransactionSynchronizationManager}, such as a data source
      */
-    public static boolean isWritable(Object key) {
+    public static boolean isWritable(Object resourceKey) {
         TransactionScope scope = current();
         if (scope != null && scope.resources != null) {
-            return scope.resources.contains(key)
+            // A resource that this transaction has not bound belongs to an enclosing transaction. The commit and the
+            // read-only flag of this transaction say nothing about such a resource.
+            return scope.resources.contains(resourceKey)
                     ? !scope.committed && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
                     : !isCalledFrom(AFTER_METHODS);
         }
         return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isCalledFrom(AFTER_METHODS);
     }
 
-    /** Records a write to the resource that is bound under this key. */
-    public static void recordWrite(Object key) {
+    /**
+     * Must be called for each write to a resource. Records whether the resource belongs to an enclosing transaction.
+     */
+    public static void recordWrite(Object resourceKey) {
         TransactionScope scope = current();
-        if (scope != null && scope.resources != null && !scope.resources.contains(key)) {
+        if (scope != null && scope.resources != null && !scope.resources.contains(resourceKey)) {
             scope.joinedEnclosing = true;
         }
     }
@@ -120,11 +143,13 @@ public final class TransactionScope implements TransactionSynchronization {
             TransactionScope scope = currentOrNew();
             if (scope.veto == null) {
                 scope.veto = failure;
+                // A rollback to an earlier savepoint runs this action, which allows the commit again.
                 scope.actions.add(completion -> scope.veto = null);
             }
         }
     }
 
+    /** Throws the exception that was passed to {@link #preventCommit}, if there is one. */
     static void requireCommittable() {
         TransactionScope scope = current();
         if (scope != null) {
@@ -135,11 +160,15 @@ public final class TransactionScope implements TransactionSynchronization {
     static void onCompletion(Consumer<Completion> action) {
         TransactionScope scope = currentOrNew();
         scope.actions.add(action);
-        // Repeated registration is harmless, because Spring keeps synchronizations in a set and reports of one scope
-        // are equal.
+        // Repeated registration is harmless, because Spring keeps synchronizations in a set, and all FailureReport
+        // records of one scope are equal.
         TransactionSynchronizationManager.registerSynchronization(new FailureReport(scope));
     }
 
+    /**
+     * Returns the task with the same name and idempotency key that already waits for the commit. If there is none,
+     * registers and returns the given task.
+     */
     static TaskRecord firstWithKey(TaskRecord task) {
         TransactionScope scope = currentOrNew();
         return scope.keys.computeIfAbsent(List.of(task.task(), String.valueOf(task.key())), key -> {
@@ -148,6 +177,7 @@ public final class TransactionScope implements TransactionSynchronization {
         });
     }
 
+    /** Returns whether the calling thread is in a transaction callback whose exceptions Spring only logs. */
     static boolean swallowsExceptions() {
         return isCalledFrom(SWALLOWING_METHODS);
     }
@@ -192,7 +222,10 @@ public final class TransactionScope implements TransactionSynchronization {
         complete(0, Completion.COMMITTED);
     }
 
-    /** Runs the remaining actions. Actions remain after a commit if this scope was created during the {@code afterCommit} callbacks. */
+    /**
+     * Runs the actions that have not run yet. After a commit there are usually none. The exception is a scope that was
+     * created inside an after-commit callback, because Spring does not call {@link #afterCommit} on that scope.
+     */
     @Override
     public void afterCompletion(int status) {
         complete(
@@ -204,8 +237,9 @@ public final class TransactionScope implements TransactionSynchronization {
                 });
     }
 
-    private void complete(int from, Completion completion) {
-        List<Consumer<Completion>> waiting = actions.subList(from, actions.size());
+    /** Runs and removes the actions from this index on. Index 0 selects all actions. */
+    private void complete(int fromIndex, Completion completion) {
+        List<Consumer<Completion>> waiting = actions.subList(fromIndex, actions.size());
         List<Consumer<Completion>> due = List.copyOf(waiting);
         waiting.clear();
         for (Consumer<Completion> action : due) {

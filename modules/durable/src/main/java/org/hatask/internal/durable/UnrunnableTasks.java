@@ -22,26 +22,28 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
      * Returns the waiting tasks that none of the members can execute. Without members the result is empty, because no task list is
      * available.
      */
-    static List<UnrunnableTasks> find(List<WaitingTasks> waiting, List<Node> members) {
-        return waiting.stream()
-                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
-                .filter(kind -> !members.isEmpty() && members.stream().allMatch(lacks(kind)))
-                .map(kind -> new UnrunnableTasks(kind.task(), kind.signature(), kind.count(), why(kind, members)))
+    static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> members) {
+        return waitingTasks.stream()
+                .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
+                .filter(variant -> !members.isEmpty() && members.stream().allMatch(cannotRun(variant)))
+                .map(variant -> new UnrunnableTasks(
+                        variant.task(), variant.signature(), variant.count(), why(variant, members)))
                 .sorted(Comparator.comparing(UnrunnableTasks::task).thenComparing(UnrunnableTasks::signature))
                 .toList();
     }
 
-    private static Predicate<Node> lacks(WaitingTasks kind) {
-        return node -> node.findIncompatibility(kind.task(), kind.signature()).isPresent();
+    private static Predicate<Node> cannotRun(WaitingTasks variant) {
+        return node ->
+                node.findIncompatibility(variant.task(), variant.signature()).isPresent();
     }
 
-    private static String why(WaitingTasks kind, List<Node> members) {
-        String others = members.stream()
-                .filter(node -> node.tasks() != null && node.tasks().containsKey(kind.task()))
+    private static String why(WaitingTasks variant, List<Node> members) {
+        String nodesWithName = members.stream()
+                .filter(node -> node.tasks() != null && node.tasks().containsKey(variant.task()))
                 .map(Node::id)
                 .collect(Collectors.joining(", "));
-        return others.isEmpty()
+        return nodesWithName.isEmpty()
                 ? "no node has a task of this name"
-                : "the task has different parameter or return types on these nodes: " + others;
+                : "the task has different parameter or return types on these nodes: " + nodesWithName;
     }
 }

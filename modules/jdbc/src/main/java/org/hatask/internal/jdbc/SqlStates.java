@@ -10,8 +10,14 @@ public final class SqlStates {
     /** The SQL states for a missing table in PostgreSQL, MySQL and H2. */
     private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
-    /** MySQL and MariaDB report a read-only server with a general state and one of these codes. */
+    /**
+     * ER_OPTION_PREVENTS_STATEMENT and ER_READ_ONLY_MODE. MySQL and MariaDB report a read-only server with one of these
+     * vendor codes and the unspecific SQL state HY000.
+     */
     private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+
+    private static final String QUERY_CANCELED = "57014";
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private SqlStates() {}
 
@@ -20,12 +26,12 @@ public final class SqlStates {
      * transaction can be retried.
      */
     public static boolean isRolledBack(SQLException e) {
-        return hasClass(e, "40");
+        return hasStatePrefix(e, "40");
     }
 
     /** Returns whether a table or column is missing, or the user lacks the privilege for the access. */
     public static boolean isSchemaError(SQLException e) {
-        return hasClass(e, "42");
+        return hasStatePrefix(e, "42");
     }
 
     /** Returns whether a write was rejected because the session or the server is read-only. Nothing was written. */
@@ -42,19 +48,23 @@ public final class SqlStates {
      * usable.
      */
     static boolean isStatementTimeout(SQLException e) {
-        return e instanceof SQLTimeoutException || "57014".equals(e.getSQLState()) || "55P03".equals(e.getSQLState());
+        return e instanceof SQLTimeoutException
+                || QUERY_CANCELED.equals(e.getSQLState())
+                || LOCK_NOT_AVAILABLE.equals(e.getSQLState());
     }
 
     /** Returns whether a constraint rejected a row, for example because of a duplicate key. */
     public static boolean isConstraintViolation(SQLException e) {
-        return hasClass(e, "23");
+        return hasStatePrefix(e, "23");
     }
 
+    /** Returns whether a value was invalid, for example too long for its column, or violated a constraint. */
     static boolean isDataError(SQLException e) {
-        return hasClass(e, "22") || isConstraintViolation(e);
+        return hasStatePrefix(e, "22") || isConstraintViolation(e);
     }
 
-    private static boolean hasClass(SQLException e, String stateClass) {
-        return e.getSQLState() != null && e.getSQLState().startsWith(stateClass);
+    /** Returns whether the SQL state starts with these two characters, which give the category of the error. */
+    private static boolean hasStatePrefix(SQLException e, String prefix) {
+        return e.getSQLState() != null && e.getSQLState().startsWith(prefix);
     }
 }

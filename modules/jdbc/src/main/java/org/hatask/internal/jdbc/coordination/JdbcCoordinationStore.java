@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The store polls for changes. The interval is short after a change and grows while nothing changes.
  *
- * <p>The loop owns all state. One statement runs at a time, on a connection that only this store uses.
+ * <p>One thread, the loop, owns all state. One statement runs at a time, on a connection that only this store uses.
  */
 public final class JdbcCoordinationStore implements Store, Coordination {
 

@@ -19,27 +19,45 @@ import org.hatask.internal.jdbc.fence.LockState.FenceWriter;
 import org.hatask.internal.jdbc.fence.LockState.Held;
 
 /**
- * Runs the SQL that takes the row lock of one fence, and the SQL that inspects this lock from another connection. An
- * instance is used by one thread.
+ * Runs the SQL for the row lock of one fence. An instance is used by one thread.
  *
- * <p>Every statement that takes the lock also publishes the writer's session and epoch until the transaction ends. A
- * new master needs this evidence before terminating the transaction. In PostgreSQL the values are published as
- * transaction-level advisory locks. In MySQL, MariaDB and H2 they are published in the uncommitted row, which {@code
- * READ UNCOMMITTED} can read. Neither way needs a privilege or changes session state.
+ * <p>A <em>fence</em> is a table row that stores the highest epoch of any master that has written. A transaction
+ * <em>passes</em> the fence by storing its epoch in the row, which fails if the row has a higher epoch. The
+ * transaction, called a <em>writer</em>, then holds the row lock until it ends. A frozen former master can therefore
+ * block the new master.
+ *
+ * <p>The new master may terminate the blocking transaction only if that transaction has an older epoch. Every statement
+ * that takes the lock therefore also <em>publishes</em> the writer's database session and epoch, which makes them
+ * visible to other sessions before the commit. PostgreSQL publishes them as transaction-level advisory locks. MySQL,
+ * MariaDB and H2 publish them in the uncommitted row, which {@code READ UNCOMMITTED} can read. Neither way needs a
+ * privilege or changes session state.
+ *
+ * <p>The statements are {@linkplain SqlDialect templates}: {@code {mysql text}} means the text in MySQL and nothing
+ * elsewhere. Statements that can wait for the lock run through a {@link Waiter}, so that {@link FenceMonitor} can
+ * cancel them.
  */
 final class FenceLock {
 
     private static final int INSPECTION_TIMEOUT_SECONDS = 5;
 
+    /** Makes {@link SqlSession} keep the connection's own statement timeout. */
+    private static final int DEFAULT_TIMEOUT = 0;
+
     /**
-     * The first keys of the two advisory locks. Together they are a hash of the name and the table's object id, because two schemas
-     * may have tables of the same name.
+     * A PostgreSQL advisory lock is identified by two 32-bit keys. A writer takes two such locks. In each lock, the
+     * first key identifies the fence, and the second key is one half of the 64-bit epoch.
+     *
+     * <p>This constant is the first key of the lock for the high half. The key is half of the hash of the fence name,
+     * XOR ({@code #}) the table's object id, because two schemas may have tables of the same name.
      */
     private static final String HIGH_KEY = ":nameHigh # CAST(CAST(CAST('{table}' AS REGCLASS) AS OID) AS INT)";
 
+    /** The first key of the lock for the low half of the epoch. */
     private static final String LOW_KEY = HIGH_KEY.replace(":nameHigh", ":nameLow");
 
-    /** Always true. Takes two shared advisory locks before the row lock. Their second keys together are the epoch. */
+    /**
+     * An SQL condition that is always true. Its side effect is to take the two advisory locks, before the row lock.
+     */
     private static final String PUBLISH_IN_POSTGRESQL = """
             (SELECT CAST(pg_try_advisory_xact_lock_shared(%s, :epochHigh) AS INT)
                   + CAST(pg_try_advisory_xact_lock_shared(%s, :epochLow) AS INT)) >= 0
@@ -63,7 +81,10 @@ final class FenceLock {
             WHERE name = :name AND epoch <= :epoch {postgresql AND %s}
             """.formatted(PUBLISH_IN_POSTGRESQL);
 
-    /** Completes a query for the columns {@code pid}, {@code high} and {@code low} of the sessions that have published an epoch. */
+    /**
+     * The FROM and WHERE clauses of a query for the sessions that have published an epoch. The columns are the session
+     * id {@code pid}, and the halves {@code high} and {@code low} of the epoch.
+     */
     private static final String FROM_LOCK_OWNERS = """
             FROM (SELECT pid,
                          MAX(CAST(objid AS BIGINT)) FILTER (WHERE CAST(classid AS INT) = %s) AS high,
@@ -94,8 +115,8 @@ final class FenceLock {
     }
 
     /**
-     * Raises the row to the epoch and locks the row. The counter {@code passes} changes the row every time, because
-     * some drivers count only changed rows.
+     * Stores the epoch in the row and locks the row. Also increments the column {@code passes}, which counts the
+     * writers. The row thus changes every time, which matters because some drivers count only changed rows.
      *
      * @return false if the row has a newer epoch or is missing
      */
@@ -105,7 +126,7 @@ final class FenceLock {
 
     /** Reads the row's epoch with a lock, because a plain read could return an old snapshot. */
     OptionalLong storedEpoch(Waiter waiter) throws SQLException {
-        return session(0).withStatement(select("epoch") + " FOR UPDATE", parameters(), statement -> {
+        return session(DEFAULT_TIMEOUT).withStatement(select("epoch") + " FOR UPDATE", parameters(), statement -> {
             waiter.execute(statement);
             try (ResultSet row = statement.getResultSet()) {
                 return row.next() ? OptionalLong.of(row.getLong(1)) : OptionalLong.empty();
@@ -114,7 +135,7 @@ final class FenceLock {
     }
 
     /**
-     * Checks whether the row is locked, and terminates the transactions that entered this fence with an older epoch.
+     * Checks whether the row is locked, and terminates the transactions that passed this fence with an older epoch.
      * Does not wait for the row lock. The connection must be in auto-commit mode.
      */
     LockState inspect(long epoch) throws SQLException {
@@ -192,14 +213,16 @@ final class FenceLock {
     /** Returns the writer that has an uncommitted version of the row, or an empty list. */
     private List<FenceWriter> uncommittedWriter() throws SQLException {
         String select = select("holder, epoch, passes");
-        List<long[]> before = read(Connection.TRANSACTION_READ_UNCOMMITTED, select);
+        List<long[]> uncommitted = read(Connection.TRANSACTION_READ_UNCOMMITTED, select);
         List<long[]> committed = read(Connection.TRANSACTION_READ_COMMITTED, select("passes"));
-        if (before.isEmpty() || (!committed.isEmpty() && committed.get(0)[0] >= before.get(0)[2])) {
+        // Compares the column passes of both reads. Only an open writer makes the uncommitted value higher.
+        if (uncommitted.isEmpty()
+                || (!committed.isEmpty() && committed.get(0)[0] >= uncommitted.get(0)[2])) {
             return List.of();
         }
         // The writer may have rolled back during the second read.
         return read(Connection.TRANSACTION_READ_UNCOMMITTED, select).stream()
-                .filter(row -> Arrays.equals(row, before.get(0)))
+                .filter(row -> Arrays.equals(row, uncommitted.get(0)))
                 .map(row -> new FenceWriter(row[0], row[1]))
                 .toList();
     }
@@ -261,13 +284,13 @@ final class FenceLock {
     private int update(Waiter waiter, String sql, long epoch) throws SQLException {
         Map<String, Object> parameters = parameters();
         parameters.putAll(Map.of("epoch", epoch, "epochHigh", (int) (epoch >> 32), "epochLow", (int) epoch));
-        return session(0).withStatement(sql, parameters, statement -> {
+        return session(DEFAULT_TIMEOUT).withStatement(sql, parameters, statement -> {
             waiter.execute(statement);
             return statement.getUpdateCount();
         });
     }
 
     private SqlSession session(int timeoutSeconds) {
-        return new SqlSession(connection, dialect, timeoutSeconds, true);
+        return new SqlSession(connection, dialect, timeoutSeconds, /* cachePlans= */ true);
     }
 }

@@ -39,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The lock of this object
  * guards all state, and is never held during a database call. The threads exist only while writers wait or a fence is
  * blocked.
+ *
+ * <p>{@link FenceLock} defines the terms <em>fence</em> and <em>writer</em>.
  */
 final class FenceMonitor {
 

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rows are raised on one of HA Task's own connections and committed one by one. In the caller's transaction,
  * their locks would block the current masters of other partitions. Thread-safe.
+ *
+ * <p>A <em>floor</em> is the lowest epoch that a fence may still accept. To <em>raise</em> a fence is to store a higher
+ * epoch in its row.
  */
 final class FormerFences {
 

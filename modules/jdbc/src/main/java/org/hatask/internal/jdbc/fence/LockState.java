@@ -18,7 +18,7 @@ sealed interface LockState {
     /**
      * A transaction holds the lock and was not terminated.
      *
-     * @param passes the committed value of the column, which changes when a writer commits; {@link #UNKNOWN} if
+     * @param passes the row's committed count of writers, which shows whether writers make progress; {@link #UNKNOWN} if
      *     there is none
      * @param reason why the transaction was not terminated, as a clause
      * @param remedy a sentence for the operator
@@ -41,7 +41,7 @@ sealed interface LockState {
     }
 
     /**
-     * An open transaction that has entered the fence.
+     * An open transaction that has passed the fence or waits to pass it.
      *
      * @param session the database's id of the session
      */

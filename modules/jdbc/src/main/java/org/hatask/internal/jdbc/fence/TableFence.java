@@ -34,6 +34,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Implements the fence with one row per name. One conditional update raises the epoch of the row and locks the row
  * until the commit. Thread-safe.
+ *
+ * <p>{@link FenceLock} explains how a transaction passes a fence.
  */
 public final class TableFence implements JdbcFence, InitializingBean {
 

@@ -23,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>A node is <em>in transition</em> if it has several keys or accepts unencrypted rows. A pass then covers both
  * tables without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of open tasks
  * after each pause. The monitor of this object guards the state of the pass.
+ *
+ * <p>An <em>open</em> task is a task that has not finished. A <em>pass</em> is one scan from the first id to the last.
  */
 final class EncryptionKeyScan {
 

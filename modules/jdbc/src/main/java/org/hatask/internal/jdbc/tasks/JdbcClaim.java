@@ -25,6 +25,8 @@ import org.hatask.spi.TaskRecord;
  * <p>A <em>queue</em> consists of the waiting tasks of one name and signature, and is one range of the index {@code
  * ready}. A claim reads a limited number of index entries for each name that is requested and not paused. Tasks of
  * other names or signatures, tasks that are not due and finished tasks are outside these index ranges and cost nothing.
+ *
+ * <p>A <em>signature</em> identifies the parameter and return types of a task's method.
  */
 final class JdbcClaim {
 

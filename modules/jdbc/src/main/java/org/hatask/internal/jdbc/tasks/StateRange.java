@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * range of the index for lists and counts. Schedules have their own groups, so that they are found without reading
  * other tasks. LEASED and RUNNING share the group HELD, so that starting a claimed task changes no index.
  *
+ * <p>HELD means that a node has claimed the task.
+ *
  * @param inHistory whether the range is in the history table
  * @param group the value of {@code state_group}
  * @param state the state of all rows in the range; null if the states differ

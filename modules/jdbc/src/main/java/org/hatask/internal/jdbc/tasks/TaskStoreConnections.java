@@ -45,10 +45,16 @@ final class TaskStoreConnections implements AutoCloseable {
 
     private final EncryptedColumns encryptedColumns;
 
-    /** Set by the first connection, and again when the clock offset has changed. */
+    /**
+     * Created for the first connection. Created again when the clock offset changes, because the dialect's SQL for the
+     * current time contains the offset.
+     */
     private volatile @Nullable CachedDialect dialect;
 
-    /** Shared by all pools of a store. False until the tables were checked, and again after an error about a table. */
+    /**
+     * Whether the tables are known to exist. An error about a table resets the flag, so that the next statement checks
+     * the tables again. Shared by all pools of a store.
+     */
     private final AtomicBoolean tablesChecked;
 
     /** Shared by all pools of a store. See {@link JdbcTaskStore#setClockOffset}. */
@@ -70,8 +76,11 @@ final class TaskStoreConnections implements AutoCloseable {
     private record CachedDialect(Duration clockOffset, SqlDialect dialect) {}
 
     private enum ExecutionMode {
+        /** One statement in auto-commit mode, at the connection's own isolation level. */
         AUTO_COMMIT,
-        STATEMENT,
+        /** One statement at READ COMMITTED. Uses a transaction only if the connection has another level. */
+        READ_COMMITTED_STATEMENT,
+        /** Several statements in one transaction at READ COMMITTED. */
         TRANSACTION
     }
 
@@ -116,7 +125,10 @@ final class TaskStoreConnections implements AutoCloseable {
         return query(sql, parameters, mapper).stream().findFirst();
     }
 
-    /** Runs a statement that only reads, inserts, or changes one row by its key. */
+    /**
+     * Runs a statement for which the isolation level does not matter: a read, an insert, or a change of one row by its
+     * primary key.
+     */
     <T> T runAutoCommit(SqlCallback<SqlSession, T> work) {
         return run(ExecutionMode.AUTO_COMMIT, defaultTimeouts, work);
     }
@@ -130,7 +142,7 @@ final class TaskStoreConnections implements AutoCloseable {
 
     /** Runs one statement at READ COMMITTED. The callback may run again after a rollback. */
     <T> T runReadCommitted(SqlCallback<SqlSession, T> work) {
-        return run(ExecutionMode.STATEMENT, defaultTimeouts, work);
+        return run(ExecutionMode.READ_COMMITTED_STATEMENT, defaultTimeouts, work);
     }
 
     /** Runs several statements in one transaction at READ COMMITTED. The callback may run again after a rollback. */
@@ -138,12 +150,14 @@ final class TaskStoreConnections implements AutoCloseable {
         return run(ExecutionMode.TRANSACTION, defaultTimeouts, work);
     }
 
-    private <T> T run(ExecutionMode kind, StatementTimeouts timeouts, SqlCallback<SqlSession, T> work) {
+    private <T> T run(ExecutionMode mode, StatementTimeouts timeouts, SqlCallback<SqlSession, T> work) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return pool.execute(timeouts.network(), connection -> runOn(connection, kind, timeouts, work));
+                return pool.execute(timeouts.network(), connection -> runOn(connection, mode, timeouts, work));
             } catch (SQLException e) {
-                // The pool has discarded the read-only connection, and a new one reaches the new primary.
+                // In both cases nothing was written, so a retry is safe. A read-only error suggests a database
+                // failover.
+                // The pool has discarded that connection, and a new connection may reach the writable server.
                 boolean repeat =
                         SqlStates.isRolledBack(e) && attempt < MAX_ATTEMPTS || SqlStates.isReadOnly(e) && attempt == 1;
                 if (!repeat) {
@@ -158,24 +172,27 @@ final class TaskStoreConnections implements AutoCloseable {
 
     private <T> T runOn(
             DedicatedConnection connection,
-            ExecutionMode kind,
+            ExecutionMode mode,
             StatementTimeouts timeouts,
             SqlCallback<SqlSession, T> work)
             throws SQLException {
-        SqlDialect cached = dialectFor(connection.jdbc());
+        SqlDialect sqlDialect = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
-            List<String> probes = TaskTables.PROBES.stream().map(cached::sql).toList();
+            List<String> probes =
+                    TaskTables.PROBES.stream().map(sqlDialect::sql).toList();
             settings.schema().ensure(connection, settings.createTables(), probes);
             tablesChecked.set(true);
         }
+        // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from
+        // the application's pool, so such a connection caches no plans.
         boolean cachePlans = !pool.borrows();
         if (cachePlans) {
             connection.discardOldPlans();
         }
-        SqlSession session = new SqlSession(connection.jdbc(), cached, timeouts.statementSeconds(), cachePlans);
-        boolean autoCommit =
-                kind == ExecutionMode.AUTO_COMMIT || kind == ExecutionMode.STATEMENT && connection.isReadCommitted();
-        return autoCommit ? work.run(session) : connection.inTransaction(same -> work.run(session));
+        SqlSession session = new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), cachePlans);
+        boolean autoCommit = mode == ExecutionMode.AUTO_COMMIT
+                || mode == ExecutionMode.READ_COMMITTED_STATEMENT && connection.isReadCommitted();
+        return autoCommit ? work.run(session) : connection.inTransaction(ignored -> work.run(session));
     }
 
     private SqlDialect dialectFor(Connection connection) throws SQLException {
@@ -191,6 +208,7 @@ final class TaskStoreConnections implements AutoCloseable {
     /** Checks the tables unless they are already checked, and creates missing tables if the settings allow. */
     void checkTables() {
         if (!tablesChecked.get()) {
+            // The callback is empty, because runOn checks the tables before every callback.
             runAutoCommit(session -> true);
         }
     }
