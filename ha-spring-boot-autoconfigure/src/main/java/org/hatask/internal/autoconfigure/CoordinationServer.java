@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.StringUtils;
 
 /**
- * The ZooKeeper that this node uses: an external ensemble, an embedded ensemble or the development server. This is a
+ * The ZooKeeper that this node uses: an external ensemble, an embedded ensemble or the development server, which the
+ * nodes of one machine share if nothing is configured. This is a
  * bean so that Spring stops an embedded server after all its clients.
  *
  * @param connectString the addresses of the servers

@@ -87,7 +87,10 @@ final class DurableConcurrency {
         /** The connections that HA Task keeps for itself from a pool other than HikariCP. */
         private static final int BORROWED = 3;
 
-        /** Returns the primary pool, or the smallest pool if none is primary; null if there is no data source. */
+        /**
+         * Returns the pool of the {@code @Primary} data source, or else the smallest pool; null if there is no data
+         * source.
+         */
         static @Nullable PoolSize find(BeanFactory beans) {
             DataSourcePoolMetadataProvider metadata = new CompositeDataSourcePoolMetadataProvider(
                     beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()

@@ -14,10 +14,15 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 enum EndpointExposure {
     NONE,
 
-    /** Exposed by {@link HaDefaults}, and the application has not asked for details. */
+    /**
+     * Only roles, members and health are served. Applies if {@link HaDefaults} exposed the endpoint and the console is
+     * off.
+     */
     OVERVIEW,
 
-    /** Exposed by the application's list, or by {@link HaDefaults} for the console. */
+    /**
+     * The full report is served. Applies if the application exposed the endpoint itself, or has enabled the console.
+     */
     FULL;
 
     static final EndpointId ID = EndpointId.of("ha");

@@ -149,7 +149,10 @@ public class HaCoordinationAutoConfiguration {
         return ClusterKeyLookup.find(properties.security(), endpoint);
     }
 
-    /** Is primary, so that every bean that injects a {@link Store} uses the store through the gate. */
+    /**
+     * Is the {@code @Primary} bean, so that every bean that injects a {@link Store} gets this wrapper and not the store
+     * itself.
+     */
     @Bean
     @Primary
     DeclarationGate haDeclarationGate(HaProperties properties, Store store, ClusterState cluster, BeanFactory beans) {

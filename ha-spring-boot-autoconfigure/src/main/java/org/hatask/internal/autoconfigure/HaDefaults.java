@@ -23,11 +23,17 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Adds default properties, all of which the application can override.
+ * Adds default values for Spring properties. The application can override them, except that only a test itself can
+ * override {@code ha.enabled=false} in that test.
  *
- * <p>With the development server, {@code /actuator/ha} is exposed next to {@code /actuator/health}; see {@link
- * EndpointExposure}. Endpoints of libraries that only the starter depends on are restricted, and log messages of these
- * libraries that duplicate the engine's are suppressed. A test does not join a cluster.
+ * <ul>
+ *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
+ *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@link EndpointExposure}.
+ *   <li>The starter brings Spring Cloud and Resilience4j, which have actuator endpoints of their own. Access to these
+ *       endpoints is restricted, unless the application uses the library itself.
+ *   <li>Log messages of ZooKeeper and Curator that repeat those of HA Task are suppressed.
+ *   <li>A {@code @SpringBootTest} does not join a cluster.
+ * </ul>
  */
 final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
@@ -39,8 +45,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String SOURCE = "ha-defaults";
 
     /**
-     * The property source of {@code @SpringBootTest}. Spring Boot always adds a property to this source, so every such
-     * test has the source.
+     * The property source of {@code @SpringBootTest}. The source exists even if the test declares no properties, so its
+     * presence identifies a test.
      */
     private static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
 
@@ -81,7 +87,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             "none");
 
     /**
-     * Spring Cloud cannot refresh AOT-processed beans, and Resilience4j's refreshable beans would fail the processing.
+     * Spring Cloud cannot refresh AOT-processed beans, so refreshing is switched off. Otherwise Resilience4j would
+     * declare refreshable beans, which make the AOT processing fail.
      */
     private static final Map<String, Object> AHEAD_OF_TIME = Map.of("spring.cloud.refresh.enabled", "false");
 
@@ -107,6 +114,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (!hasOtherModulesOfSpringCloud()) {
             SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> access(environment, defaults, endpoint, "none"));
         }
+        // The starter does not bring the retry module, so its presence shows that the application uses Resilience4j.
         if (!ClassUtils.isPresent("io.github.resilience4j.retry.Retry", HaDefaults.class.getClassLoader())) {
             RESILIENCE4J_ENDPOINTS.forEach((endpoint, access) -> access(environment, defaults, endpoint, access));
         }
@@ -128,16 +136,16 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     static boolean hasExposedTheEndpoint(Environment environment) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             if (new Binder(source).bind(INCLUDE, Bindable.listOf(String.class)).isBound()) {
-                return source.getUnderlyingSource() instanceof PropertySource<?> named
-                        && named.getName().equals(SOURCE);
+                return source.getUnderlyingSource() instanceof PropertySource<?> propertySource
+                        && propertySource.getName().equals(SOURCE);
             }
         }
         return false;
     }
 
     /**
-     * Returns whether the node uses the development server and no proxy is configured. Behind a proxy, all requests
-     * could appear to be local.
+     * Returns whether the node uses the development server and no proxy is configured. The endpoint that is exposed by
+     * default serves only local requests, and behind a proxy all requests could appear to be local.
      */
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
         return !isStandalone(environment)
@@ -161,12 +169,12 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static void access(
             ConfigurableEnvironment environment, Map<String, Object> defaults, String endpoint, String access) {
         String prefix = "management.endpoint." + endpoint;
-        // Spring Boot rejects 'enabled' together with 'access'. Also open no endpoint if the application has closed
-        // all endpoints.
-        boolean chosen = environment.containsProperty(prefix + ".enabled")
+        // Spring Boot rejects 'enabled' together with 'access'. And if the application has closed all endpoints, a
+        // default of 'read-only' would open this endpoint again.
+        boolean applicationDecides = environment.containsProperty(prefix + ".enabled")
                 || environment.containsProperty("management.endpoints.enabled-by-default")
                 || "none".equalsIgnoreCase(environment.getProperty("management.endpoints.access.default"));
-        if (!chosen) {
+        if (!applicationDecides) {
             defaults.put(prefix + ".access", access);
         }
     }

@@ -8,7 +8,7 @@ import org.hatask.internal.execute.GrowingPool;
  * Holds the engine's executors. If they were separate beans, they would replace the application's default executor.
  *
  * @param events a single thread, so that cluster events are published in order
- * @param duties a single thread that starts and stops the master's duties on promotion and demotion
+ * @param duties a single thread that starts and stops the work that only the master does, on promotion and demotion
  * @param callbacks continues asynchronous calls and runs the application's callbacks on their futures
  */
 record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService callbacks) implements AutoCloseable {

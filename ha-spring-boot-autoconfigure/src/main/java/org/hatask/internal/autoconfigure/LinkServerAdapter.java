@@ -6,13 +6,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.WebApplicationContext;
 
 /**
- * Describes how the application's web server accepts links from other nodes. The methods are called once the server is
+ * Checks whether the application's web server can accept links, the WebSocket connections from other nodes, and
+ * provides the base path of their address. The methods are called once the server is
  * running.
  */
 interface LinkServerAdapter {
 
     /**
-     * Returns why the server cannot accept links and how to fix that, as the end of a sentence. Returns null if the
+     * Returns why the server cannot accept links and how to fix that, as a clause that follows "because" in the log
+     * message of {@link NodeIdentity}. Returns null if the
      * server accepts links.
      */
     @Nullable
@@ -26,7 +28,7 @@ interface LinkServerAdapter {
 
         @Override
         public @Nullable String unsupportedReason(EmbeddedServer.RunningServer server) {
-            return servlets().getAttribute(ServerContainer.class.getName()) != null
+            return servletContext().getAttribute(ServerContainer.class.getName()) != null
                     ? null
                     : server.name()
                             + " has no WebSocket support. Keep only one web server on the class path, because Spring "
@@ -36,15 +38,15 @@ interface LinkServerAdapter {
 
         @Override
         public String path() {
-            return servlets().getContextPath();
+            return servletContext().getContextPath();
         }
 
-        private ServletContext servlets() {
-            ServletContext servlets = context.getServletContext();
-            if (servlets == null) {
+        private ServletContext servletContext() {
+            ServletContext servletContext = context.getServletContext();
+            if (servletContext == null) {
                 throw new IllegalStateException("The web server is running, but there is no servlet context");
             }
-            return servlets;
+            return servletContext;
         }
     }
 

@@ -12,7 +12,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Refuses traffic until this node has joined, while the node is drained, and while the node is a backup. Spring Boot
+ * Sets the readiness of the application to "refusing traffic" until this node has joined, while the node is drained,
+ * and while the node is a backup. Spring Boot
  * marks the application as ready after startup. This class revokes that state when necessary and restores the state
  * afterwards.
  *

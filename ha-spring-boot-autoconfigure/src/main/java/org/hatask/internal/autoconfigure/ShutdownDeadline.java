@@ -187,7 +187,7 @@ final class ShutdownDeadline
         return thread;
     }
 
-    /** Starts the clock before the application's listeners run. */
+    /** Makes the deadline start before the application's listeners run. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;

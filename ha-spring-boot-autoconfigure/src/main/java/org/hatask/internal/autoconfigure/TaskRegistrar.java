@@ -35,8 +35,8 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private static final Logger log = LoggerFactory.getLogger(TaskRegistrar.class);
 
     /**
-     * The scopes with one instance for all callers. {@code ha-primary} is the scope of beans that exist only on the
-     * primary.
+     * The scopes with one instance for all callers. {@code ha-primary} is the scope of {@code @PrimaryOnly} beans,
+     * which exist only on the master of the primary-backup topology.
      */
     private static final Set<String> SHARED_SCOPES =
             Set.of(BeanDefinition.SCOPE_SINGLETON, "application", "ha-primary");
@@ -51,7 +51,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     /**
      * Creates the registrar.
      *
-     * @param processor has cached for most bean classes whether they have tasks
+     * @param processor tests whether a class has tasks, and caches the result
      * @param configuredNames the task names that appear below {@code ha.tasks}
      */
     TaskRegistrar(
@@ -73,11 +73,11 @@ final class TaskRegistrar implements SmartInitializingSingleton {
      * @throws IllegalStateException if the singletons are not yet created
      */
     TaskRegistry registry() {
-        TaskRegistry complete = registry;
-        if (complete == null) {
+        TaskRegistry collectedTasks = registry;
+        if (collectedTasks == null) {
             throw new IllegalStateException("The tasks are not collected yet: the application is still starting");
         }
-        return complete;
+        return collectedTasks;
     }
 
     @Override
@@ -112,9 +112,9 @@ final class TaskRegistrar implements SmartInitializingSingleton {
      */
     private void checkShared(String beanName, Class<?> type) {
         String target = ScopedProxyUtils.getTargetBeanName(beanName);
-        String defined = beans.containsBeanDefinition(target) ? target : beanName;
-        String scope = beans.containsBeanDefinition(defined)
-                ? String.valueOf(beans.getMergedBeanDefinition(defined).getScope())
+        String definitionName = beans.containsBeanDefinition(target) ? target : beanName;
+        String scope = beans.containsBeanDefinition(definitionName)
+                ? String.valueOf(beans.getMergedBeanDefinition(definitionName).getScope())
                 : BeanDefinition.SCOPE_SINGLETON;
         if (!SHARED_SCOPES.contains(scope)) {
             throw new InvalidTaskException(
@@ -135,8 +135,8 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             return beans.containsBean(target) ? AutoProxyUtils.determineTargetClass(beans, target) : type;
         }
         // Some interface proxies do not record their target class in the bean definition.
-        boolean unknown = type == null || Proxy.isProxyClass(type) && type.isInstance(singleton);
-        return unknown && singleton != null ? AopUtils.getTargetClass(singleton) : type;
+        boolean targetClassUnknown = type == null || Proxy.isProxyClass(type) && type.isInstance(singleton);
+        return targetClassUnknown && singleton != null ? AopUtils.getTargetClass(singleton) : type;
     }
 
     private static void add(Map<String, TaskDefinition> byName, TaskDefinition task) {

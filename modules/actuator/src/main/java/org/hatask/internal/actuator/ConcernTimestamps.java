@@ -7,7 +7,8 @@ import java.util.Map;
 import org.hatask.internal.actuator.HaReport.Concern;
 
 /**
- * Gives concerns without a recorded start the time at which this node first saw them. That time is accurate to a few
+ * Adds a start time to each concern (a condition that an operator should know about) that has none. The start time is
+ * when this node first saw the concern. That time is accurate to a few
  * seconds, because {@link OutageLog} evaluates the status periodically. The monitor of this object guards the state.
  */
 final class ConcernTimestamps {

@@ -118,7 +118,7 @@ public record HaReport(
      * A condition that an operator should know about.
      *
      * @param node the affected node, or null
-     * @param text the description, which continues the node id if there is one
+     * @param text the description; if there is a node, the rest of a sentence that starts with the node id
      * @param since the start of the condition, or null
      * @param advice the remedy, or null if no action is needed
      * @param runbook the anchor of the section in docs/operations.md, such as {@code no-master}
@@ -147,7 +147,7 @@ public record HaReport(
      * An operator's choice of the master.
      *
      * @param node the appointed node; null after a demotion without an appointment
-     * @param demoted the node that must not be master while another node can be, or null
+     * @param demoted the id of the node that must not be master while another node can be, or null
      * @param since the time of the command
      * @param by the operator's name
      */
@@ -371,7 +371,7 @@ public record HaReport(
      *
      * @param at the time of the last occurrence
      * @param node the affected node, or null
-     * @param text the description, which continues the node id
+     * @param text the description, as the rest of a sentence that starts with the node id
      * @param count the number of consecutive occurrences
      */
     public record EventInfo(

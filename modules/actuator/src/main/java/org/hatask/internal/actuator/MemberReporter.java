@@ -36,19 +36,20 @@ final class MemberReporter {
 
     List<HaReport.MemberInfo> members(ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics) {
         List<LinkInfo> links = transport.links();
-        Map<String, Map<String, Integer>> leads = new HashMap<>();
-        groups.forEach(
-                group -> group.masters().forEach(master -> leads.computeIfAbsent(master.id(), any -> new TreeMap<>())
-                        .put(group.name(), master.partitions())));
+        Map<String, Map<String, Integer>> partitionCountsByGroup = new HashMap<>();
+        groups.forEach(group -> group.masters().forEach(master -> partitionCountsByGroup
+                .computeIfAbsent(master.id(), any -> new TreeMap<>())
+                .put(group.name(), master.partitions())));
         return view.members().stream()
-                .map(node -> member(view, node, leads.getOrDefault(node.id(), Map.of()), links, statistics))
+                .map(node ->
+                        member(view, node, partitionCountsByGroup.getOrDefault(node.id(), Map.of()), links, statistics))
                 .toList();
     }
 
     private HaReport.MemberInfo member(
             ClusterView view,
             Node node,
-            Map<String, Integer> leads,
+            Map<String, Integer> partitionCountsByGroup,
             List<LinkInfo> links,
             ClusterStatistics statistics) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
@@ -60,7 +61,7 @@ final class MemberReporter {
                 node.uri(),
                 node.startedAt(),
                 view.isMaster(node) ? Role.MASTER : Role.WORKER,
-                leads,
+                partitionCountsByGroup,
                 node.state().name(),
                 drained(view.commands().drained().get(node.id())),
                 health(node),
@@ -80,6 +81,7 @@ final class MemberReporter {
     boolean masterReportsExpiredLease(ClusterView view) {
         Node master = view.masterNode().orElse(null);
         NodeReport report = master == null ? null : lastReport(master, transport.links());
+        // A node reports epoch 0 while it holds no valid master lease.
         return report != null && report.epoch() == 0;
     }
 
@@ -121,11 +123,11 @@ final class MemberReporter {
     }
 
     private @Nullable List<String> tasksNotHere(Node node) {
-        TaskRegistry own = registry.get();
+        TaskRegistry localTasks = registry.get();
         return node.tasks() == null
                 ? null
                 : node.tasks().keySet().stream()
-                        .filter(task -> own.find(task).isEmpty())
+                        .filter(task -> localTasks.find(task).isEmpty())
                         .toList();
     }
 }

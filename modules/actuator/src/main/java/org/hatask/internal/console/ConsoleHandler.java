@@ -14,23 +14,24 @@ import org.springframework.web.HttpRequestHandler;
 public final class ConsoleHandler implements HttpRequestHandler {
 
     private final ConsolePage page;
-    private final Function<HttpServletRequest, @Nullable CsrfHeader> tokens;
+    private final Function<HttpServletRequest, @Nullable CsrfHeader> csrfHeaderLookup;
 
     /**
      * Creates the handler.
      *
-     * @param tokens returns the CSRF token of a request, or null. Called only if commands are enabled, because the
+     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or null. Called only if commands are
+     *     enabled, because the
      *     call may create a session
      */
-    public ConsoleHandler(ConsolePage page, Function<HttpServletRequest, @Nullable CsrfHeader> tokens) {
+    public ConsoleHandler(ConsolePage page, Function<HttpServletRequest, @Nullable CsrfHeader> csrfHeaderLookup) {
         this.page = page;
-        this.tokens = tokens;
+        this.csrfHeaderLookup = csrfHeaderLookup;
     }
 
     @Override
     public void handleRequest(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        byte[] html =
-                page.html(page.acceptsCommands() ? tokens.apply(request) : null).getBytes(StandardCharsets.UTF_8);
+        byte[] html = page.html(page.acceptsCommands() ? csrfHeaderLookup.apply(request) : null)
+                .getBytes(StandardCharsets.UTF_8);
         response.setContentType(MediaType.TEXT_HTML_VALUE);
         response.setCharacterEncoding(StandardCharsets.UTF_8.name());
         response.setContentLength(html.length);

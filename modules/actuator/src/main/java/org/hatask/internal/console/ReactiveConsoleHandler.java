@@ -17,22 +17,23 @@ public final class ReactiveConsoleHandler implements WebHandler {
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
 
     private final ConsolePage page;
-    private final Function<ServerWebExchange, Mono<CsrfHeader>> tokens;
+    private final Function<ServerWebExchange, Mono<CsrfHeader>> csrfHeaderLookup;
 
     /**
      * Creates the handler.
      *
-     * @param tokens returns the CSRF token of a request, or empty. Called only if commands are enabled, because the
+     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or empty. Called only if commands
+     *     are enabled, because the
      *     call may create a session
      */
-    public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> tokens) {
+    public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> csrfHeaderLookup) {
         this.page = page;
-        this.tokens = tokens;
+        this.csrfHeaderLookup = csrfHeaderLookup;
     }
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange) {
-        Mono<CsrfHeader> token = page.acceptsCommands() ? tokens.apply(exchange) : Mono.empty();
+        Mono<CsrfHeader> token = page.acceptsCommands() ? csrfHeaderLookup.apply(exchange) : Mono.empty();
         return token.map(page::html)
                 .switchIfEmpty(Mono.fromSupplier(() -> page.html(null)))
                 .flatMap(html -> write(exchange.getResponse(), html.getBytes(StandardCharsets.UTF_8)));

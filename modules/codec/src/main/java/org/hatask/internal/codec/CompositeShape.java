@@ -23,7 +23,7 @@ final class CompositeShape<T> extends Shape {
         Object[] extract(T value) throws ValueCodecException;
     }
 
-    /** Creates a shape that charges no extra work. The positions apply to the parts in rotation. */
+    /** Creates a shape that charges no extra work. The positions repeat if there are more parts than positions. */
     CompositeShape(
             String name,
             Class<?> type,

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the work that decoding one input may cause in addition to parsing. Shared references make hashing and copying
  * exponential in the size of the input, and equal hash codes make filling a set quadratic. Such work cannot be
- * interrupted, so the reader estimates and charges the work in advance. One step is about one visited object. An
+ * interrupted, so the reader estimates and charges the work in advance. To <em>charge</em> work is to subtract its
+ * steps from the budget, and to fail if the budget is used up. One step is about one visited object. An
  * instance is used by one thread.
  */
 final class DecodingBudget {

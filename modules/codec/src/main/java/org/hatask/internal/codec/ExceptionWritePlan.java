@@ -23,7 +23,8 @@ final class ExceptionWritePlan {
         /** Writes the result of {@code getMessage} as the constructor's argument. */
         COMPUTED,
         /**
-         * Writes the same as {@link #OWN}. Neither {@link #OWN} nor {@link #COMPUTED} reproduced the original message.
+         * Writes the same as {@link #OWN}, and accepts that the copy has a different message. Chosen after both {@link
+         * #OWN} and {@link #COMPUTED} have failed to reproduce the message.
          */
         DIFFERENT,
         /** The copy's <code>getMessage</code> would throw, so only class name, message and cause are written. */

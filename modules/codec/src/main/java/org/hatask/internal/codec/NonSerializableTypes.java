@@ -85,7 +85,8 @@ final class NonSerializableTypes {
     private NonSerializableTypes() {}
 
     /**
-     * Returns why instances of this class are not serializable, as the predicate of a sentence. Returns null if no rule
+     * Returns why instances of this class are not serializable, as the rest of a sentence whose subject is the value.
+     * Returns null if no rule
      * of this class applies.
      */
     static @Nullable String findProblem(Class<?> type) {

@@ -25,6 +25,10 @@ import org.springframework.util.ClassUtils;
  * A method, such as {@code hashCode}, that runs on decoded objects and can descend into their fields. The bytecode is
  * analyzed to find the fields that the method reads. For example, hashing an entity by its id is cheap regardless of
  * its relations, but a generated {@code hashCode} visits all relations.
+ *
+ * <p>Filling a set or printing an exception calls these methods, and crafted input can make one call take hours. {@link
+ * DecodingBudget} uses the analysis to estimate that work in advance. {@link #copiesComponents} serves the same purpose
+ * for the constructors of records.
  */
 enum ObjectMethod {
     HASH("hashCode"),
@@ -32,7 +36,10 @@ enum ObjectMethod {
     COMPARE("compareTo"),
     PRINT("toString", "getMessage", "getLocalizedMessage");
 
-    /** The names of methods that copy a collection or an array. */
+    /**
+     * The names of methods that may copy a collection or an array. {@code <init>} is any constructor, such as that of a
+     * list.
+     */
     private static final Set<String> COPYING =
             Set.of("copyOf", "clone", "stream", "addAll", "putAll", "toArray", "<init>");
 
@@ -96,7 +103,10 @@ enum ObjectMethod {
         return hierarchy;
     }
 
-    /** Scans methods, and the methods of the same class and its supertypes that they call. Overloads count as one method. */
+    /**
+     * Scans the bytecode of the given methods. Follows each call to another method of the same class or of a supertype.
+     * Overloads count as one method.
+     */
     private static final class BytecodeScanner extends MethodVisitor {
 
         private final Set<String> owners = new HashSet<>();
@@ -126,7 +136,7 @@ enum ObjectMethod {
                     classes.forEach(each -> scan(each, method));
                 }
             } catch (IOException | RuntimeException e) {
-                // Without bytecode, assume the worst.
+                // Without bytecode, assume the most expensive case: all fields are read and all arguments are copied.
                 readsAll = true;
                 copies = true;
             }
@@ -164,11 +174,13 @@ enum ObjectMethod {
             if (owners.contains(owner)) {
                 follow(name);
             } else {
-                // Reflection may read any field, and so may a helper method that receives the object.
+                // Reflection may read any field, and so may a helper method that receives the object. The name prefix
+                // matches helpers such as reflectionHashCode of Commons Lang.
                 String parameters = descriptor.substring(0, descriptor.indexOf(')'));
                 readsAll |= name.startsWith("reflection")
                         || owner.equals("java/lang/reflect/Field")
                         || owners.stream().anyMatch(each -> parameters.contains("L" + each + ";"));
+                // The constructors of Record and of exceptions copy no collection.
                 copies |= COPYING.contains(name) && !owner.matches("java/lang/(Record|.*Exception)");
             }
         }

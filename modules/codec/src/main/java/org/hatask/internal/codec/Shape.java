@@ -3,7 +3,10 @@ package org.hatask.internal.codec;
 import java.io.IOException;
 import java.util.Map;
 
-/** Writes and reads the instances of one class at positions of one declared type. Thread-safe. */
+/**
+ * Writes and reads the instances of one class at positions of one declared type. A {@linkplain ValuePosition position}
+ * is a parameter, a result, a field or an element of a container. Thread-safe.
+ */
 abstract class Shape {
 
     /** An upper bound, in bytes, for the serialized length of a number, a time or an enum constant. */

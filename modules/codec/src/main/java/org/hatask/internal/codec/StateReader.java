@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the output of {@link StateWriter}. The reader numbers JSON objects and arrays in the same way as the writer,
- * including the ones that it skips as unknown fields. If a later reference points to a skipped structure, that
+ * including the ones that it skips as unknown fields. Both are called <em>structures</em> here. If a later reference
+ * points to a skipped structure, that
  * structure is read on demand. An instance reads one input on one thread.
  */
 final class StateReader {
@@ -166,7 +167,7 @@ final class StateReader {
     record Items(@Nullable Object[] parts, @Nullable ForwardReference awaited) {}
 
     /**
-     * Reads the values up to the end of the array. The positions apply to the values in rotation.
+     * Reads the values up to the end of the array. The positions repeat, as in {@link StateWriter#writeItems}.
      *
      * @param needsFields whether the values will be hashed or compared, which requires all their fields
      */

@@ -132,7 +132,10 @@ final class StateWriter {
         json.writeStartObject();
     }
 
-    /** Writes an array of values. The positions apply to the values in rotation. */
+    /**
+     * Writes an array of values. The positions repeat: with two positions, they alternate as for the keys and values of
+     * a map.
+     */
     void writeItems(@Nullable Object[] values, ValuePosition... positions) throws IOException {
         startArray();
         for (int i = 0; i < values.length; i++) {

@@ -10,7 +10,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * A position that holds a value of a declared type: a parameter, a result, a field or an element of a container. Caches
- * the shapes of the values at this position. Thread-safe.
+ * the {@linkplain Shape shapes}, which write and read the values at this position. Thread-safe.
  */
 final class ValuePosition {
 

@@ -19,7 +19,8 @@ enum HealthSignal {
     static HealthSignal of(
             Outcome outcome, long tookNanos, long slowAfterNanos, long allottedNanos, long timeoutNanos) {
         if (outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed) {
-            // An exception is caused by the task. Only the response time reflects the health of the node.
+            // An exception comes from the task, not from the node. Only the response time reflects the health of the
+            // node.
             return tookNanos > slowAfterNanos ? BAD : GOOD;
         }
         if (outcome instanceof Outcome.Unknown unknown) {

@@ -17,7 +17,8 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the health of one node incarnation with a Resilience4j circuit breaker. The monitor of this object guards all state.
+ * Tracks the health of one node incarnation with a Resilience4j circuit breaker. {@link NodeHealth} defines the terms
+ * sick, suspect, quarantine, probe and ramp. The monitor of this object guards all state.
  *
  * <ul>
  *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
@@ -36,7 +37,10 @@ final class NodeBreaker {
     /** Result of {@link #acquire}: the call is made because there is no better node, and its outcome is not recorded. */
     private static final int UNCOUNTED = 0;
 
-    /** A node that shuts down normally is unreachable for a moment, which is not reported. */
+    /**
+     * How long a node must be unreachable before that is reported. A normal shutdown also makes a node unreachable for
+     * a moment.
+     */
     private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();

@@ -79,7 +79,7 @@ public final class NodeBreakers {
 
     /**
      * Uses options that exist since Resilience4j 2.3. Spring Cloud's BOM selects 2.2, whose windows are always synchronised and
-     * which reads the system clock. Only tests need a different clock.
+     * which reads the system clock. Skipping the options is harmless, because only tests need a different clock.
      */
     private static final class SinceVersion23 {
 

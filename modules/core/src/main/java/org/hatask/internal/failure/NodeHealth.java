@@ -28,7 +28,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the health of all members, including this node, by the outcomes of calls, the members' own reports and their reachability.
  *
- * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging call counts as
+ * <p>A node is <em>sick</em> if too many calls to it are slow or unanswered, and <em>suspect</em> if it reports a stuck
+ * task. A sick node is <em>ejected</em>, which means that it gets no calls, within the limits of the {@link
+ * EjectionGuard}. After a waiting time, the <em>quarantine</em>, a few calls test the node as <em>probes</em>. If they
+ * succeed, the node <em>ramps up</em>: its share of the calls grows back to normal.
+ *
+ * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
+ * call counts as
  * slow without a timer of its own.
  *
  * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes, the departures,
@@ -63,13 +69,13 @@ public final class NodeHealth implements NodeHealthGate {
 
     private final Set<TrackedCall> inFlight = ConcurrentHashMap.newKeySet();
 
-    /** By incarnation. */
+    /** The circuit breaker of each member, by incarnation. */
     private final Map<String, NodeBreaker> breakers = new ConcurrentHashMap<>();
 
     /** The conditions that the listener has been notified of, by incarnation. */
     private final Map<String, NodeCondition> published = new ConcurrentHashMap<>();
 
-    /** By node id, oldest first. */
+    /** The nodes that have left, by node id, oldest first. */
     private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
 
     private volatile boolean panic;
@@ -170,7 +176,10 @@ public final class NodeHealth implements NodeHealthGate {
         return known != null ? known : breakerForUnknownNode(node);
     }
 
-    /** Handles a node that joined after the last tick, or left after the caller chose it. The latter gets a throwaway breaker. */
+    /**
+     * Handles a node that joined after the last tick, or left after the caller chose it. A node that has left gets a
+     * temporary breaker that is not registered.
+     */
     private synchronized NodeBreaker breakerForUnknownNode(Node node) {
         syncMembers();
         NodeBreaker member = breakers.get(node.incarnation());

@@ -10,7 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the node or the task is responsible when a task is overdue.
+ * Decides whether the node or the task is responsible when a task is overdue, which means that it still runs after its
+ * timeout.
  *
  * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task is reported as
  * sick, and only the first node stays responsible. The history is kept for a while after the task has finished, because a slow task is

@@ -9,7 +9,8 @@ import java.util.Set;
 /**
  * Limits the number of concurrent handshakes and rejects replayed greetings.
  *
- * <p>The greeting is part of the upgrade request and is verified first, so a client without the cluster key gets here only by replaying
+ * <p>The greeting, the first message of the {@link Handshake}, is part of the upgrade request and is verified first, so
+ * a client without the cluster key gets here only by replaying
  * a recorded greeting. The monitor of this object guards all state.
  */
 final class HandshakeAdmission {

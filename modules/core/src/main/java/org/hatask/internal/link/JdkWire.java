@@ -8,7 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wire over the JDK's WebSocket client. The client allows only one outstanding send, so each send is chained to the previous send.
+ * A {@link Wire} over the JDK's WebSocket client. The client allows only one outstanding send, so each send is chained
+ * to the previous send.
  * {@code lock} guards {@code lastSend}.
  */
 final class JdkWire implements Wire {

@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An authenticated connection to one peer, which carries calls in both directions.
+ * An authenticated connection to one peer, which carries calls in both directions. The link is <em>dialled</em> if this
+ * node opened it, and <em>accepted</em> if the peer did.
  *
  * <p>A link is created after the handshake and is closed once. Closing completes this node's pending calls as not sent or unknown. The
  * peer's calls keep running, and {@link ServedCalls} caches their responses so that the peer can query them over another link.

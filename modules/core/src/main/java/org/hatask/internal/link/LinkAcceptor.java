@@ -12,7 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts the links that other nodes open. An unauthenticated connection costs a few kilobytes, for the connect timeout at most.
+ * Accepts the links that other nodes open. A connection that does not authenticate uses a few kilobytes of memory, and
+ * is closed after the connect timeout.
  *
  * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class owns the
  * {@code ha-link-close} threads, because closing a session blocks in servlet containers.
@@ -79,7 +80,7 @@ final class LinkAcceptor {
         }
         AcceptedEndpoint endpoint = new AcceptedEndpoint(handshake, client);
         handshakes.add(endpoint);
-        // Checked again, because the shutdown does not wait for a handshake that was added after stop().
+        // Check again, because stop() may have run in the meantime, and the shutdown would then miss this handshake.
         if (stopped) {
             endpoint.release();
             throw UpgradeRefusedException.stopping();

@@ -27,7 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens links to other nodes, and keeps a link to each watched node. The watched nodes are an immutable snapshot.
+ * Opens links to other nodes, which is called dialling. Also keeps a link to each watched node, so that a crash of such
+ * a node is detected quickly. The list of watched nodes is an immutable snapshot.
  *
  * <p>Thread-safe. {@link PeerLinks} allows one dial per peer at a time. A dial connects on one of the {@code ha-link-dial} threads,
  * which this class owns, completes its handshake on the reading thread of the connection, and times out on the link timer.
@@ -136,7 +137,10 @@ final class LinkDialler {
         watch.targets().values().forEach(target -> ensureLink(target, false));
     }
 
-    /** Does not wait for the next tick, so that the death of a process that is just exiting is detected quickly. */
+    /**
+     * Schedules the next dial without waiting for the next tick of the link timer, so that the death of a process that
+     * is just exiting is detected quickly.
+     */
     private void scheduleRedial(PeerId id, Duration backoff) {
         try {
             timer.schedule(() -> redialIfWatched(id, false), backoff.toNanos(), TimeUnit.NANOSECONDS);
@@ -197,7 +201,7 @@ final class LinkDialler {
             finished.set(true);
             warnings.reset(PeerId.of(target));
             Link link = registry.establish(answer.agreement(), true, wire);
-            // Only after registration, or a call in between would start a second dial.
+            // Finish the dial only after the link is registered. Otherwise a call in between would start a second dial.
             peer.dialSucceeded();
             // If the registry has dropped this PeerLinks in the meantime, nothing else would send its waiting calls.
             peer.removeWaiting().stream()

@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the links of this node and holds them by peer.
+ * Creates the links of this node and holds them by peer. A link is an authenticated connection, and its peer is the
+ * node at the other end.
  *
  * <p>Thread-safe. The monitor of each {@link PeerLinks} guards the state of one peer. The reading thread of a connection adds its
  * link, and only the link timer removes a peer. This class owns the {@code ha-link-write} threads, at most one per busy link.

@@ -258,7 +258,10 @@ public final class LinkTransport implements TaskTransport {
                 registry.links().stream().filter(link -> !link.isDialled()).toList());
     }
 
-    /** Waits for calls that crossed {@link #goAway()}. Without a refusal, their callers could not be sure that they did not run. */
+    /**
+     * Waits for the calls that peers sent before they received {@link #goAway()}, so that these calls get a refusal. If
+     * the link closed first, the callers could not be sure that the calls did not run.
+     */
     private void awaitLastCalls() {
         long deadline = System.nanoTime() + flushTimeout.toNanos();
         while (registry.isLeaving()

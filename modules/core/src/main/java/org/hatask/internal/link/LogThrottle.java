@@ -13,7 +13,7 @@ final class LogThrottle<K> {
 
     private final long intervalNanos;
 
-    /** Oldest first. */
+    /** The last logged message of each key, oldest first. */
     private final Map<K, Logged> logged = new LinkedHashMap<>();
 
     LogThrottle(Duration interval) {

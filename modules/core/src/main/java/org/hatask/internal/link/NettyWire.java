@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.netty.http.websocket.WebsocketOutbound;
 
-/** A wire over an accepted WebSocket of Reactor Netty. */
+/** A {@link Wire} over an accepted WebSocket of Reactor Netty. */
 final class NettyWire implements Wire {
 
     /** The longest wait for the peer's close frame. */

@@ -7,7 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the links to one peer, and the peer's reachability and dial backoff. Calls that wait for a connection share one dial. The
+ * Holds the links to one peer, and the peer's reachability and dial backoff. A peer is one incarnation of another node,
+ * and a dial is an attempt to open a link to the peer. Calls that wait for a connection share one dial. The
  * monitor of this object guards all state, and no callback runs under the monitor.
  *
  * <p>Calls prefer a link that this node opened. The web server's request threads read a link that the peer opened. If all of those
@@ -172,7 +173,7 @@ final class PeerLinks {
         unreachableUntil = now + failure.backoff(failures++).toNanos();
     }
 
-    /** Returns the future of the pending poll, or a new future if no poll is pending. */
+    /** Returns the future of the pending request for statistics (a poll), or a new future if no poll is pending. */
     synchronized CompletableFuture<byte[]> requestStatistics() {
         if (awaitedStatistics == null || awaitedStatistics.isDone()) {
             awaitedStatistics = new CompletableFuture<>();
@@ -235,7 +236,7 @@ final class PeerLinks {
         return removed;
     }
 
-    /** An open link, one of our own if there is one. */
+    /** Returns an open link, preferably one that this node opened, or null if no link is open. */
     synchronized @Nullable Link firstOpen() {
         Link accepted = null;
         for (Link link : links) {

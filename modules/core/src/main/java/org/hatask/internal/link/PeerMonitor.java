@@ -100,7 +100,7 @@ final class PeerMonitor {
         Map<PeerId, Node> before = members;
         Map<PeerId, Node> current = PeerId.index(nodes);
         members = current;
-        // Dialling a frozen master takes seconds, in which its successor could already answer.
+        // Dialling a frozen master takes seconds. In that time, the next master could already answer the calls.
         registry.peers().forEach((id, peer) -> {
             if (before != null && before.containsKey(id) && !current.containsKey(id)) {
                 peer.removeWaiting().forEach(call -> call.completeNotSent(id.nodeId() + " has left the cluster"));

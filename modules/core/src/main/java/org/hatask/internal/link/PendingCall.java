@@ -14,10 +14,13 @@ final class PendingCall {
     /** The header with the caller context that the application propagates. */
     static final String CONTEXT = "ha-context";
 
-    /** The header with the depth of a nested call, as a decimal number. */
+    /** The header with the nesting depth of a call that a task makes, as a decimal number. */
     static final String DEPTH = "ha-depth";
 
-    /** The header with the placement that the caller used to choose the partition. Sent only for tasks with a group. */
+    /**
+     * The header with the placement, which identifies how the caller maps keys to partitions. Sent only for tasks with
+     * a group.
+     */
     static final String PLACEMENT = "ha-placement";
 
     private final long id;
@@ -126,7 +129,7 @@ final class PendingCall {
     /**
      * Completes the call when no connection is available.
      *
-     * @param gone whether the peer's process has exited; the outcome of a queried call is then unknown for good
+     * @param gone whether the peer's process has exited; the outcome of a queried call then stays unknown
      */
     void completeNotSent(String reason, boolean gone) {
         outcome.complete(gone && isOutcomeQuery() ? new Outcome.Unknown(reason, false) : new Outcome.NotSent(reason));

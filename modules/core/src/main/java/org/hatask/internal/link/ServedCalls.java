@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>"Not received" guarantees that the call will never start. The id is recorded as denied, and the call is refused if it still
  *       arrives over the old link. After a denied id is evicted, all of that caller's ids up to the evicted id are refused.
  *   <li>"Not received" is sent only if the call cannot have been evicted. Each caller's ids increase, and the highest evicted id is
- *       kept per caller. For ids up to that watermark, the response is "unknown".
+ * kept per caller as a <em>watermark</em>. For ids up to the watermark, the response is "unknown".
  * </ul>
  */
 final class ServedCalls {

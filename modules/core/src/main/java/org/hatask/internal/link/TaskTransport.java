@@ -19,7 +19,7 @@ public interface TaskTransport extends AutoCloseable {
      * </ul>
      *
      * <p>The caller must enforce the deadline of the attempt. The future may complete on a thread that reads connections, so dependent
-     * stages must not block or {@linkplain Outcome#decode() read} the outcome. Cancelling the future requests the node to stop the
+     * stages must neither block nor call {@link Outcome#decode()}. Cancelling the future requests the node to stop the
      * attempt, and does not wait.
      *
      * @param arguments the result of {@link org.hatask.internal.execute.ArgumentCodec#writeArguments}
@@ -27,13 +27,14 @@ public interface TaskTransport extends AutoCloseable {
     CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments);
 
     /**
-     * Queries a node for the outcome of an attempt that was reported as {@link Outcome.Unknown} with a {@code callId}. The future
+     * Queries a node for the outcome of an attempt that was reported as {@link Outcome.Unknown} with a {@code callId}.
+     * The transport assigns that id when it sends the attempt. The future
      * behaves like the future of {@link #send}, and completes with one of these outcomes:
      *
      * <ul>
      *   <li>the outcome of the attempt, once the attempt has finished on the node;
      *   <li>{@link Outcome.Refused} if the attempt was not started and never will be;
-     *   <li>{@link Outcome.NotSent} if there is no connection now, but a retry may succeed;
+     * <li>{@link Outcome.NotSent} if the query could not be sent now; the attempt itself may still have run;
      *   <li>{@link Outcome.Unknown} if the node has no record of the call or has exited. If this outcome has a {@code callId}, the
      *       query can be repeated.
      * </ul>

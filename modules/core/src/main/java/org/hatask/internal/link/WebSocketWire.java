@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A wire over a Jakarta WebSocket session. A container allows only one outstanding send. The container reports completion on its own
+ * A {@link Wire} over a Jakarta WebSocket session. A container allows only one outstanding send. The container reports
+ * completion on its own
  * thread, possibly after the peer's reply has arrived, so further messages are queued here. The monitor of {@code queue} guards the
  * queue and {@code busy}.
  */
