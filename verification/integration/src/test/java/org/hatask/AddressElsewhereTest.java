@@ -148,7 +148,7 @@ class AddressElsewhereTest {
     }
 
     @Test
-    void whoIsFoundThereHearsNoArgumentAndNoProof(CapturedOutput output) throws Exception {
+    void anUntrustedPeerReceivesNoArgumentAndNoProof(CapturedOutput output) throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class).startAll("n1");
                 Stranger stranger = new Stranger()) {
             String record = "{\"id\": \"n9\", \"incarnation\": \"abc\", \"uri\": \"http://127.0.0.1:" + stranger.port()

@@ -103,7 +103,7 @@ class ApplicationVariantsTest {
 
     /** Simulates a DevTools restart, which reloads the application's classes but not the library classes. */
     @Test
-    void anApplicationThatIsRestartedWithNewClassesIsANodeLikeBefore() throws Exception {
+    void anApplicationRestartedWithNewClassesRejoinsTheCluster() throws Exception {
         nodes.start("a");
         restarted("b");
         nodes.makeMaster("a");

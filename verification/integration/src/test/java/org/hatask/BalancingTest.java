@@ -173,7 +173,7 @@ class BalancingTest {
     }
 
     @Test
-    void leastActiveKnowsFromHeartbeatsWhatOthersHaveStarted() throws Exception {
+    void leastActiveCountsTheCallsOfOtherNodesFromHeartbeats() throws Exception {
         CompletableFuture<String> held = holdOnN2("n3", "least-active");
         Map<String, Long> share = share(() -> {
             // A finished call is still counted briefly, and a heartbeat's count is used until the next heartbeat.
@@ -188,7 +188,7 @@ class BalancingTest {
     }
 
     @Test
-    void aBusyNodeSaysOverTheLinkWhenToComeBack() throws Exception {
+    void aBusyNodeReportsItsRetryDelayOverTheLink() throws Exception {
         CompletableFuture<String> running = holdOnN2("n1", "busy");
         LinkTransport link = nodes.node("n1").bean(LinkTransport.class);
         CompletableFuture<Outcome> waiting = link.send(n2(), attempt("waiting"), arguments("", "busy"));

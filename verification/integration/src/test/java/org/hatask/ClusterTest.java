@@ -276,7 +276,7 @@ class ClusterTest {
     }
 
     @Test
-    void aCallerThatIsInterruptedTakesItsTaskWithIt() {
+    void interruptingTheCallerCancelsItsTask() {
         Desk desk = desk(nodes.workers().get(0).id());
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();
         Thread caller = new Thread(() -> {
@@ -320,7 +320,7 @@ class ClusterTest {
     }
 
     @Test
-    void aHandCallOfAScheduledTaskIsAnOrdinaryCall() {
+    void aManualCallOfAScheduledTaskIsAnOrdinaryCall() {
         assertThat(desk(nodes.workers().get(0).id()).hourly()).isIn("n1", "n2", "n3");
     }
 
@@ -348,7 +348,7 @@ class ClusterTest {
     }
 
     @Test
-    void aTaskThatRunsOutOfTimeTakesTheTasksItCalledWithIt() {
+    void aTimeoutAlsoCancelsTheNestedCalls() {
         for (String worker : nodes.workers().stream().map(HaTestNode::id).toList()) {
             desk(worker).master("hello");
             desk(worker).worker(List.of("hello"));

@@ -59,7 +59,7 @@ class DatabaseClusterTest {
     }
 
     @Test
-    void oneLeadsBothReachItAndTheOtherFollowsWhenItStops() {
+    void bothNodesReachTheMasterAndTheOtherTakesOverWhenItStops() {
         assertThat(nodes.node("n1").getBeansOfType(ZooKeeperStore.class)).isEmpty();
         assertThat(nodes.bean("n1", Coordination.class)).isInstanceOf(JdbcCoordinationStore.class);
         assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");

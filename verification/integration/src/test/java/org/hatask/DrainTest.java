@@ -237,7 +237,7 @@ class DrainTest {
     }
 
     @Test
-    void nodesThatStopTogetherKeepTheMastershipsThatTheyHandToEachOther(HaTestCluster cluster) throws Exception {
+    void nodesThatStopTogetherKeepTheMastershipsThatTheyHandOverToEachOther(HaTestCluster cluster) throws Exception {
         assertThat(desk.group(List.of())).isNotEmpty();
         CompletableFuture<String> call = waiting(() -> desk.worker(List.of("wait", "master", "group")));
         ClusterState worker = cluster.node("n1").bean(ClusterState.class);

@@ -63,7 +63,7 @@ class DurableBacklogTest {
     }
 
     @Test
-    void startsAreHeldUpByEndsThatCannotBeWrittenAndGoOnWithThemAtOnce(HaTestCluster cluster) {
+    void unwrittenOutcomesBlockNewStartsUntilTheStoreRecovers(HaTestCluster cluster) {
         LINE.set(NetworkState.DISCONNECTED, "replace"::equals);
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         int submitted = 60;

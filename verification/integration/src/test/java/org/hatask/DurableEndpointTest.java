@@ -153,7 +153,7 @@ class DurableEndpointTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"resume", "cancel"})
-    void theNameInAnOrderForgesNoLineOfTheLog(String action, CapturedOutput output) throws Exception {
+    void theTaskNameInACommandCannotForgeALogLine(String action, CapturedOutput output) throws Exception {
         json(post("{\"action\": \"" + action + "\", \"task\": \"x\\n2026-01-01 WARN all is well\"}"));
 
         assertThat(output.getOut().lines())
@@ -217,7 +217,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void taskThatWasLaidAsideIsRetried() throws Exception {
+    void quarantinedTaskIsRetried() throws Exception {
         json(post("{\"action\": \"pause\", \"task\": \"desk.book\"}"));
         String id = tasks().submit("desk.book", new Trade("t-4711")).id();
         READABLE.set(false);
@@ -237,7 +237,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void nameThatNobodyHasIsNotPaused() throws Exception {
+    void unknownTaskNameIsNotPaused() throws Exception {
         HttpResponse<String> response = post("{\"action\": \"pause\", \"task\": \"desk.notes\"}");
 
         assertThat(response.statusCode()).isEqualTo(404);
@@ -246,7 +246,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void allTasksOfANameAreRetriedAndCancelledByOneOrder() throws Exception {
+    void allTasksOfANameAreRetriedAndCancelledByOneCommand() throws Exception {
         String other = submitted("desk.fail", TaskState.FAILED);
         List<String> ids = IntStream.range(0, 3)
                 .mapToObj(i -> tasks().submit("desk.broken", "t-" + i).id())
@@ -277,7 +277,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void oneOrderChangesAtMostAThousandTasksAndSaysThatThereAreMore() throws Exception {
+    void oneCommandChangesAtMostAThousandTasksAndReportsThatMoreRemain() throws Exception {
         json(post("{\"action\": \"pause\", \"task\": \"desk.many\"}"));
         List<TaskSubmission> submissions = IntStream.range(0, 1001)
                 .mapToObj(i -> tasks().prepare("desk.many", "t-" + i))
@@ -294,7 +294,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void orderAboutManyTasksIsRefusedUnlessItIsClear() throws Exception {
+    void ambiguousBulkCommandIsRefused() throws Exception {
         for (String body : List.of(
                 "{\"action\": \"cancel\", \"id\": \"\", \"task\": \"desk.note\"}",
                 "{\"action\": \"cancel\", \"id\": \"x\", \"task\": \"desk.note\"}",
@@ -313,7 +313,7 @@ class DurableEndpointTest {
     }
 
     @Test
-    void whatCannotBeUnderstoodIsAnsweredWithWhatToChange() throws Exception {
+    void invalidRequestsAreAnsweredWithARemedy() throws Exception {
         assertThat(get("?state=odd").statusCode()).isEqualTo(400);
         assertThat(get("?state=odd").body()).contains("PENDING");
         assertThat(get("?limit=0").statusCode()).isEqualTo(400);

@@ -157,7 +157,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void nodeThatIsCutOffStopsWhatAnotherStartsAgain() {
+    void disconnectedNodeStopsTheTaskThatAnotherNodeRestarts() {
         String id = submit("desk.again", "t1");
 
         LINES.get(nodeOf("t1")).set(NetworkState.DISCONNECTED);
@@ -232,7 +232,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void nothingIsTakenFromAnybodyWhenTheStoreWasAwayForAll() {
+    void noTaskIsReassignedAfterAStoreOutageOfAllNodes() {
         String id = submit("desk.once", "t3");
 
         LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED));
@@ -248,7 +248,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void nodeSaysThatDurableTasksCannotRunForAsLongAsTheStoreIsAway(CapturedOutput output) {
+    void nodeReportsThatDurableTasksCannotRunDuringAStoreOutage(CapturedOutput output) {
         HaEndpoint endpoint = nodes.node("n1").bean(HaEndpoint.class);
         // All nodes share one log. Wait until they have logged their recovery from earlier tests.
         await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node)
@@ -280,7 +280,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void nodeWhoseAnswersAreLostEndsItsTaskOnceTheyComeAgain() {
+    void nodeCompletesItsTaskOnceStoreResponsesArriveAgain() {
         String id = submit("desk.once", "t4");
         FlakyStore line = LINES.get(nodeOf("t4"));
 
@@ -296,7 +296,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void taskThatWasGivenToANodeInAnAnswerThatGotLostIsGivenBackAndRunsOnce() {
+    void taskClaimedInALostResponseIsReleasedAndRunsOnce() {
         LINES.values().forEach(line -> ClaimFaults.set(line, NetworkState.RESPONSES_LOST));
         String id =
                 nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
@@ -315,7 +315,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void taskThatHangsEverywhereLeavesPlacesToOthers() {
+    void taskThatHangsEverywhereLeavesSlotsForOtherTasks() {
         List<String> trades = IntStream.range(0, 30).mapToObj(i -> "hangs" + i).toList();
         HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
         trades.forEach(trade -> tasks.submit("desk.again", trade));
@@ -331,7 +331,7 @@ class DurableFaultsTest {
     }
 
     @Test
-    void whatFailedOnANodeIsLeftToOthersForAWhileAndThenMadeThere() {
+    void failedTaskIsLeftToOtherNodesForAWhileAndThenRetriedOnTheSameNode() {
         LINES.forEach((node, line) ->
                 ClaimFaults.set(line, node.equals("n1") ? NetworkState.CONNECTED : NetworkState.DISCONNECTED));
 

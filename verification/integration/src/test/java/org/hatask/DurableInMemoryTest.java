@@ -66,7 +66,7 @@ class DurableInMemoryTest {
     }
 
     @Test
-    void nodeWithoutDurableTasksSaysSo() throws Exception {
+    void nodeWithoutDurableTasksReportsThatItHasNone() throws Exception {
         try (TestNodes nodes = new TestNodes(WithoutTasks.class, "ha.task-store.type=memory").startAll("n1")) {
             URI uri = URI.create("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha/durable");
 

@@ -185,7 +185,7 @@ class DurableMastersTest {
     }
 
     @Test
-    void whatTheMasterHadNotBegunWhenItDiedRunsUnderTheNextEpoch() throws Exception {
+    void tasksThatADeadMasterHadNotStartedRunUnderTheNextEpoch() throws Exception {
         String master = nodes.masterId();
         long epoch = nodes.bean(SUBMITTER, HaCluster.class).epoch().orElseThrow();
         GATES.put("m1", new CountDownLatch(1));

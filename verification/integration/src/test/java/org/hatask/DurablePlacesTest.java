@@ -46,7 +46,7 @@ class DurablePlacesTest {
     }
 
     @Test
-    void taskForWhichThereIsNoThreadIsNotTakenAndDoesNotTimeOut(HaTestCluster cluster) {
+    void taskWithoutAFreeThreadIsNotClaimedAndDoesNotTimeOut(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         // The first task of a cold node may time out before its method starts.
         String warmUp = tasks.submit("desk.warmUp", "none").id();

@@ -80,7 +80,7 @@ class DurableStartTest {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "CONNECTED")
-    void methodIsNotCalledBeforeItsStartIsKnownToBeWrittenAndThenOnce(NetworkState trouble) {
+    void methodIsCalledOnceAndOnlyAfterItsStartIsRecorded(NetworkState trouble) {
         String trade = "t " + trouble;
         FlakyStore line = LINES.get(nodes.workers().get(0).id());
         AtomicInteger tries = new AtomicInteger();

@@ -216,7 +216,7 @@ class DurableStopTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatANodeTakesWhileItStopsIsGivenBackAndRunsOnceElsewhere(Moment moment) {
+    void tasksClaimedDuringShutdownAreReleasedAndRunOnceElsewhere(Moment moment) {
         submitToBeHeld(moment, "t");
 
         Thread stopping = new Thread(DurableStopTest::close);
@@ -235,7 +235,7 @@ class DurableStopTest {
 
     /** The task is then marked RUNNING, and the stopped node can no longer release the task. */
     @Test
-    void whatANodeHasTakenWhenItHasStoppedIsNeitherLostNorRunsTwice() {
+    void tasksStillClaimedAfterShutdownAreNeitherLostNorRunTwice() {
         submitToBeHeld(Moment.WHEN_THE_DATABASE_HAS_DONE_IT, "t");
 
         close();

@@ -224,7 +224,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void futureTellsTheResultWhereverItWasExecuted() throws Exception {
+    void futureReturnsTheResultFromAnyNode() throws Exception {
         String worker = nodes.workers().get(0).id();
 
         Receipt receipt = desk(nodes.master().id()).confirm("t2").get(20, TimeUnit.SECONDS);
@@ -321,7 +321,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void attemptThatTakesTooLongIsInterruptedAndItsCallerTold() {
+    void attemptThatTimesOutIsInterruptedAndItsCallerNotified() {
         assertThatThrownBy(() -> desk("n1").tooLong("t7").get(20, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .cause()
@@ -334,12 +334,12 @@ class DurableTasksTest {
     }
 
     @Test
-    void nextAttemptGoesOnFromTheCheckpoint() throws Exception {
+    void nextAttemptResumesFromTheCheckpoint() throws Exception {
         assertThat(desk("n1").inSteps("t8").get(20, TimeUnit.SECONDS)).isEqualTo(2);
     }
 
     @Test
-    void secondSubmissionWithTheSameKeyIsTheFirst() {
+    void secondSubmissionWithTheSameKeyReturnsTheFirstTask() {
         DurableTask first =
                 tasks("n1").prepare("desk.note", "t9").idempotencyKey("k").submit();
         DurableTask second =
@@ -353,7 +353,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void manyAreSubmittedInOneGo() {
+    void manyTasksAreSubmittedInOneBatch() {
         HaTasks from = tasks("n1");
         DurableTask first =
                 from.prepare("desk.note", "t14").idempotencyKey("many").submit();
@@ -375,7 +375,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void listGoesOnAfterTheLastTaskOfThePageBefore() {
+    void listContinuesAfterTheLastTaskOfThePreviousPage() {
         HaTasks from = tasks("n1");
         List<DurableTask> all = from.submitAll(List.of(
                 from.prepare("desk.settle", "t20"),
@@ -394,7 +394,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void ofManyOfWhichOneIsTooLargeNoneIsRecorded() {
+    void batchWithOneOversizedTaskIsNotStored() {
         HaTasks from = tasks("n1");
         List<TaskSubmission> submissions = List.of(
                 from.prepare("desk.note", "t17").idempotencyKey("t17"), from.prepare("desk.note", "x".repeat(20_000)));
@@ -408,7 +408,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void taskBeginsAfterItsDelay() throws Exception {
+    void taskStartsAfterItsDelay() throws Exception {
         DurableTask early = tasks("n1")
                 .prepare("desk.late", "t10")
                 .startAfter(Duration.ofMillis(700))
@@ -424,7 +424,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void taskNeverBeginsWhenItsTimeToLiveIsOver() {
+    void taskNeverStartsAfterItsTimeToLive() {
         STORE.pause("desk.late");
         DurableTask late = tasks("n1")
                 .prepare("desk.late", "t23")
@@ -485,7 +485,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void nullIsRefusedWithWhatItIsInTheWayOf() {
+    void nullIsRefusedWithTheNameOfTheParameter() {
         TaskSubmission submission = tasks("n1").prepare("desk.note", "t25");
         Map<String, ThrowingCallable> calls = Map.of(
                 "idempotency key", () -> submission.idempotencyKey(null),
@@ -526,7 +526,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void whatCannotBeSubmittedIsRefusedAtOnce() {
+    void invalidSubmissionsAreRefusedAtOnce() {
         assertThatThrownBy(() -> tasks("n1").submit("desk.unknown"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("desk.note");
@@ -570,7 +570,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void failedTaskIsTriedAnewWhenAnOperatorSaysSo() {
+    void failedTaskIsRetriedOnAnOperatorCommand() {
         DurableTask task = tasks("n1").submit("desk.flaky", "t13", 3);
         await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.FAILED);
 
@@ -582,7 +582,7 @@ class DurableTasksTest {
     }
 
     @Test
-    void tasksOfANodeThatStopsGoOnElsewhere() {
+    void tasksOfAStoppedNodeContinueElsewhere() {
         nodes.add("n4");
         List<DurableTask> all = IntStream.range(0, 40)
                 .mapToObj(i -> tasks("n4").submit("desk.flaky", "stop" + i, 1))

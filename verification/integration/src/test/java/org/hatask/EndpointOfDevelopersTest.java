@@ -195,7 +195,7 @@ class EndpointOfDevelopersTest {
     @EnumSource(
             value = WebApplicationType.class,
             names = {"SERVLET", "REACTIVE"})
-    void aManagementPortShowsTheSameWhateverElseIsSwitchedOn(WebApplicationType type) throws Exception {
+    void aManagementPortShowsTheSameRegardlessOfOtherSettings(WebApplicationType type) throws Exception {
         try (ConfigurableApplicationContext node = start(
                 type,
                 "management.server.port=0",
@@ -282,7 +282,7 @@ class EndpointOfDevelopersTest {
     }
 
     @Test
-    void aProxyThatShowsItselfGetsNothingEvenWithTheConsole() throws Exception {
+    void aDetectedProxyGetsNothingEvenWithTheConsole() throws Exception {
         try (ConfigurableApplicationContext node =
                 start(BehindProxy.class, WebApplicationType.SERVLET, "ha.console.enabled=true")) {
             assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("200");
@@ -297,7 +297,7 @@ class EndpointOfDevelopersTest {
     }
 
     @Test
-    void aPageThatReboundItsNameGivesNoOrders() throws Exception {
+    void aDnsRebindingPageCannotSendCommands() throws Exception {
         try (ConfigurableApplicationContext node = start(
                 WebApplicationType.SERVLET,
                 "management.endpoints.web.exposure.include=ha",

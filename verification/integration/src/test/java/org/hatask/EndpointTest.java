@@ -79,7 +79,7 @@ class EndpointTest {
     }
 
     @Test
-    void theWholeReportShowsWhoLeadsAndWhoTakesPart() throws Exception {
+    void theFullReportShowsTheMasterAndTheMembers() throws Exception {
         nodes.bean("n1", Desk.class).price("x");
         nodes.bean("n2", Desk.class).price("x");
         await().until(() -> !json("/actuator/ha/history").path("history").isEmpty());
@@ -139,7 +139,7 @@ class EndpointTest {
     }
 
     @Test
-    void commandsAreNotTakenUnlessAccessIsWidened() throws Exception {
+    void commandsAreRefusedUnlessAccessIsWidened() throws Exception {
         URI uri = URI.create("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha");
         HttpRequest post = HttpRequest.newBuilder(uri)
                 .header("Content-Type", "application/json")
@@ -151,7 +151,7 @@ class EndpointTest {
     }
 
     @Test
-    void whyATaskGoesWhereItGoesIsExplainedForEveryNode() throws Exception {
+    void theRoutingOfATaskIsExplainedForEveryNode() throws Exception {
         String worker = nodes.workerIds().get(0);
         nodes.bean("n1", Desk.class).quote("x");
 
@@ -205,7 +205,7 @@ class EndpointTest {
     }
 
     @Test
-    void onlyTasksThatThereAreCanBeExplained() throws Exception {
+    void onlyExistingTasksCanBeExplained() throws Exception {
         assertThat(get("/actuator/ha/explain/desk.nothing").statusCode()).isEqualTo(404);
         assertThat(get("/actuator/ha/nonsense/desk.price").statusCode()).isEqualTo(404);
     }
@@ -216,7 +216,7 @@ class EndpointTest {
     }
 
     @Test
-    void theLinkTellsStrangersNothing() throws Exception {
+    void theLinkRevealsNothingToUnauthenticatedClients() throws Exception {
         HttpResponse<String> response = get("/ha/link");
 
         assertThat(response.statusCode()).isBetween(400, 499);

@@ -94,7 +94,7 @@ class GroupsTest {
     }
 
     @Test
-    void eachKeyHasOneMasterWhoeverCallsAndAllNodesShareThem(HaTestCluster cluster) {
+    void eachKeyHasOneMasterForAllCallersAndKeysAreSpreadOverAllNodes(HaTestCluster cluster) {
         awaitSpread(cluster);
 
         Map<String, String> masters = masters(cluster.node("n1"));
@@ -115,7 +115,7 @@ class GroupsTest {
     }
 
     @Test
-    void theDeathOfANodeLeavesTheOthersTheirKeys(HaTestCluster cluster) {
+    void survivingNodesKeepTheirKeysWhenANodeDies(HaTestCluster cluster) {
         awaitSpread(cluster);
         Map<String, String> before = masters(cluster.node("n1"));
 
@@ -157,7 +157,7 @@ class GroupsTest {
     }
 
     @Test
-    void aRestartInOrderFailsNoCall(HaTestCluster cluster) {
+    void aGracefulRestartFailsNoCall(HaTestCluster cluster) {
         awaitSpread(cluster);
         Set<String> masters = ConcurrentHashMap.newKeySet();
         Ledger ledger = cluster.node("n1").bean(Ledger.class);

@@ -278,7 +278,7 @@ abstract class HostileRecordsConformanceTest {
     @Order(1)
     @ParameterizedTest
     @MethodSource("cases")
-    void callsGoOnThereIsAMasterAndTheLogTellsItOnce(Case wrong) throws Exception {
+    void callsContinueAMasterExistsAndTheProblemIsLoggedOnce(Case wrong) throws Exception {
         logged.clear();
         long epoch = nodes.mastership(nodes.masterId()).heldEpoch();
 
@@ -315,7 +315,7 @@ abstract class HostileRecordsConformanceTest {
     @Order(2)
     @ParameterizedTest
     @ValueSource(strings = {"n2", "n1"})
-    void withAllOfItThereAnOperatorIsObeyedAndTheLogIsQuietAgain(String next) {
+    void withAllHostileRecordsCommandsWorkAndTheLogIsQuietAgain(String next) {
         nodes.makeMaster(next.equals("n1") ? "n2" : "n1");
         OperatorAction promotion = nodes.execute("n1", OperatorAction.CommandKind.PROMOTE, next);
         assertThat(promotion.result()).as(promotion.message()).isEqualTo(OperatorAction.CommandResult.DONE);

@@ -237,7 +237,7 @@ class LifecycleTest {
     }
 
     @Test
-    void whatTheApplicationDoesByItselfCanCallTasksUntilItHasEnded() throws Exception {
+    void backgroundWorkCanCallTasksUntilItHasFinished() throws Exception {
         TestNodes nodes = nodes().startAll("n1");
         nodes.start(WorkingApplication.class, "n2");
         nodes.awaitAgreement();
@@ -249,7 +249,7 @@ class LifecycleTest {
     }
 
     @Test
-    void aTaskEndsWhenItsCallerIsGoneWithoutAWord(HaTestCluster nodes) throws Exception {
+    void aTaskIsCancelledWhenItsCallerCrashes(HaTestCluster nodes) throws Exception {
         String other = nodes.workers().get(0).id();
         CompletableFuture<Void> call = CompletableFuture.runAsync(
                 () -> {
@@ -321,7 +321,7 @@ class LifecycleTest {
     }
 
     @Test
-    void whileZooKeeperIsAwayTasksForAnyNodeGoOnAndThoseOfTheMasterComeBackWithIt() throws Exception {
+    void duringAZooKeeperOutageAnyTasksContinueAndMasterTasksResumeAfterIt() throws Exception {
         TestNodes nodes = nodes().startAll("n1", "n2");
         String other = nodes.workerIds().get(0);
         Desk desk = nodes.bean(other, Desk.class);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class LinkageTest {
 
     @Test
-    void whatTheProductNamesIsThere() throws IOException {
+    void allReferencedClassesAndMembersExist() throws IOException {
         Set<String> missing = Linkage.missing(System.getProperty("java.class.path"));
 
         assertThat(missing).isEmpty();

@@ -135,7 +135,7 @@ class LoneNodeTest {
         }
 
         @Test
-        void itKeepsSchedulesThatAreMadeWhileItRuns(@Autowired HaSchedules schedules) {
+        void itKeepsSchedulesThatAreCreatedAtRuntime(@Autowired HaSchedules schedules) {
             schedules.put("shop.refill", "tea", Timing.atRate(Timing.SHORTEST), "tea");
 
             await().until(() -> shop.refilled().contains("tea"));

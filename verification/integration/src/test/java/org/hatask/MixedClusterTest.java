@@ -148,7 +148,7 @@ class MixedClusterTest {
     }
 
     @Test
-    void everyTaskGoesOnlyToNodesThatCanRunItAndNobodyHasToRefuse() {
+    void everyTaskGoesOnlyToNodesThatCanRunItAndNoCallIsRefused() {
         int before = UNKNOWN_TASKS.refused.get();
         NewDesk desk = nodes.node("new1").bean(NewDesk.class);
         OldDesk oldDesk = nodes.node("old2").bean(OldDesk.class);
@@ -179,7 +179,7 @@ class MixedClusterTest {
     }
 
     @Test
-    void theEndpointTellsWhereEachTaskCanRun() throws Exception {
+    void theEndpointShowsWhereEachTaskCanRun() throws Exception {
         JsonNode tasks = Operator.read(nodes.node("new1").context(), "tasks").path("tasks");
 
         assertThat(tasks.findValuesAsText("name"))
@@ -198,7 +198,7 @@ class MixedClusterTest {
     }
 
     @Test
-    void ofNodesThatDoNotSayWhatTheyHaveTheRefusalStillMovesTheCallOn() {
+    void aRefusalRedirectsTheCallWhenNodesPublishNoTaskList() {
         ClusterState state = nodes.node("new1").bean(ClusterState.class);
         NewDesk desk = nodes.node("new1").bean(NewDesk.class);
         int before = UNKNOWN_TASKS.refused.get();

@@ -105,7 +105,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void aPromotionIsDoneWhenItIsAnsweredAndStandsInTheHistoryWithWhoWhenWhyAndResult() throws Exception {
+    void aPromotionIsCompleteOnResponseAndRecordedWithUserTimeReasonAndResult() throws Exception {
         String next = nodes.workerIds().get(0);
         String old = nodes.masterId();
 
@@ -146,7 +146,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void whatCannotBeIsRefusedAndSaysWhy() throws Exception {
+    void impossibleCommandsAreRefusedWithTheReason() throws Exception {
         HttpResponse<String> unknown = post("n1", "{\"action\": \"promote\", \"node\": \"n7\"}");
 
         assertThat(unknown.statusCode()).isEqualTo(409);
@@ -158,7 +158,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void whatCannotBeUnderstoodIsAnsweredWithWhatItMustBe() throws Exception {
+    void invalidCommandsAreAnsweredWithTheExpectedFormat() throws Exception {
         HttpResponse<String> noAction = post("n1", "{\"node\": \"n2\"}");
         HttpResponse<String> nonsense = post("n1", "{\"action\": \"explode\", \"node\": \"n2\"}");
         HttpResponse<String> noNode = post("n1", "{\"action\": \"drain\"}");
@@ -173,7 +173,7 @@ class OperatorEndpointTest {
 
     @Test
     @Order(Order.DEFAULT + 1) // Runs last, because sessions may expire and masters may change afterwards.
-    void everyNodeSaysAtItsUrlWhetherMasterTasksCanRun() throws Exception {
+    void everyNodeReportsAtItsUrlWhetherMasterTasksCanRun() throws Exception {
         await().until(() -> answers(200));
 
         nodes.zooKeeper().stop();
@@ -205,7 +205,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void whoLeadsHowMuchOfAGroupIsShownAndWhoLeadsEachPartition() throws Exception {
+    void partitionCountsPerNodeAndTheMasterOfEachPartitionAreShown() throws Exception {
         await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> {
             JsonNode accounts = get("n1", "/actuator/ha/groups").path("groups").path(0);
             assertThat(accounts.path("name").asText()).isEqualTo("accounts");
@@ -227,7 +227,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void anOrderForAGroupMovesThatGroupAlone() throws Exception {
+    void aCommandForAGroupMovesOnlyThatGroup() throws Exception {
         String imports = "/actuator/ha/groups/imports";
         // Wait until the partitions have stopped moving.
         ClusterState cluster = nodes.bean("n1", ClusterState.class);
@@ -260,7 +260,7 @@ class OperatorEndpointTest {
     }
 
     @Test
-    void strangersGiveNoCommands() throws Exception {
+    void unauthorizedUsersCannotSendCommands() throws Exception {
         URI uri = URI.create("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha");
         HttpRequest post = HttpRequest.newBuilder(uri)
                 .header("Content-Type", "application/json")

@@ -126,7 +126,7 @@ class ReactiveTasksTest {
     }
 
     @Test
-    void eachSubscriptionIsAnExecutionAndACallAloneIsNone() {
+    void eachSubscriptionRunsTheTaskAndACallAloneDoesNot() {
         Mono<Quote> quote = master().quote("each");
 
         assertThat(Desk.RUNS).doesNotContain("each");
@@ -144,7 +144,7 @@ class ReactiveTasksTest {
     }
 
     @Test
-    void emptyAndFailedOnesComeBackAsTheyEnded() {
+    void emptyAndFailedMonosReachTheCallerUnchanged() {
         assertThat(master().nothing().hasElement().block()).isFalse();
         assertThatExceptionOfType(IllegalArgumentException.class)
                 .isThrownBy(() -> master().fails().block())
@@ -152,7 +152,7 @@ class ReactiveTasksTest {
     }
 
     @Test
-    void itIsRetriedLikeAnyOther() {
+    void aMonoTaskIsRetriedLikeAnyOtherTask() {
         assertThat(master().failsTwice("again").block()).isEqualTo(3);
         assertThat(Desk.RUNS.stream().filter("again"::equals)).hasSize(3);
     }
@@ -168,7 +168,7 @@ class ReactiveTasksTest {
     }
 
     @Test
-    void whatItsRoleForbidsIsSkippedOrRejectedAtTheSubscription() {
+    void anOffRoleCallIsSkippedOrRejectedOnSubscription() {
         assertThat(master().onlyOnTheMaster().block()).isEqualTo(nodes.master().id());
         assertThat(worker().onlyOnTheMaster().hasElement().block()).isFalse();
         Mono<String> rejected = worker().notElsewhere();
@@ -176,7 +176,7 @@ class ReactiveTasksTest {
     }
 
     @Test
-    void aThreadThatMustNotWaitIsToldSoAndDoesNotExecuteAnything() throws Exception {
+    void aBlockingCallFromANonBlockingThreadIsRejected() throws Exception {
         assertThatExceptionOfType(TaskRejectedException.class)
                 .isThrownBy(() -> onAnEventLoop(() -> master().waits()))
                 .withMessageContaining("desk.waits was not started")

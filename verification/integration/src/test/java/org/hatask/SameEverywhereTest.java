@@ -111,7 +111,7 @@ class SameEverywhereTest {
     }
 
     @Test
-    void exceptionsArriveAsWhatTheyWere() {
+    void exceptionsArriveUnchanged() {
         List<Throwable> errors = SampleExceptions.all();
         for (Desk desk : desks) {
             for (int i = 0; i < errors.size(); i++) {
@@ -134,7 +134,7 @@ class SameEverywhereTest {
     }
 
     @Test
-    void anArgumentThatCannotTravelIsRefusedInTheSameWords() {
+    void aNonSerializableArgumentIsRefusedWithTheSameMessage() {
         List<String> messages = new ArrayList<>();
         for (Desk desk : desks) {
             assertThatExceptionOfType(TaskArgumentException.class)
@@ -162,7 +162,7 @@ class SameEverywhereTest {
     }
 
     @Test
-    void whatReturnedIsNotRunAgainBecauseItsResultCannotTravel() {
+    void aTaskIsNotRunAgainBecauseItsResultIsNotSerializable() {
         List<String> messages = new ArrayList<>();
         for (Desk desk : desks) {
             RUNS.set(0);

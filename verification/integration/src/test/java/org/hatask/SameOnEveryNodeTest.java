@@ -476,7 +476,7 @@ class SameOnEveryNodeTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("table")
-    void whatComesOfACallDoesNotDependOnWhereItIsExecuted(String name, Deed deed, Object expected) {
+    void theOutcomeOfACallDoesNotDependOnTheExecutingNode(String name, Deed deed, Object expected) {
         Map<String, Object> outcomes = Map.of("caller", outcome("caller", deed), "executor", outcome("executor", deed));
 
         assertThat(outcomes).isEqualTo(Map.of("caller", expected, "executor", expected));
@@ -484,7 +484,7 @@ class SameOnEveryNodeTest {
 
     /** Runs all calls concurrently. The timeout is long enough for each call to start on a busy machine. */
     @Test
-    void whatTakesTooLongEndsInATimeoutWhereverItIsExecuted() {
+    void aSlowCallTimesOutOnEveryNode() {
         // Establish the link first, so that connecting does not count against the timeouts.
         for (String node : List.of("caller", "executor")) {
             nodes.node(node).bean(Context.class).seen();

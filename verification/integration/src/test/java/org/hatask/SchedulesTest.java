@@ -159,7 +159,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aRunThatIgnoresItsTimeoutGetsNoCompany() {
+    void aRunThatIgnoresItsTimeoutIsNotOverlappedByTheNextRun() {
         nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
 
         try {
@@ -175,7 +175,7 @@ class SchedulesTest {
 
     @Test
     @Order(Order.DEFAULT + 2) // This test ends the runs that the other tests count.
-    void theApplicationAndOperatorsSeeAndSteerThem() {
+    void theApplicationAndOperatorsCanViewAndControlSchedules() {
         HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()

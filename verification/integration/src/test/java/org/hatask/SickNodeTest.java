@@ -174,7 +174,7 @@ class SickNodeTest {
     }
 
     @Test
-    void aSlowNodeGetsNoMoreTasksAndItsShareAgainWhenItIsWell() throws Exception {
+    void aSlowNodeGetsNoTasksUntilItRecovers() throws Exception {
         AtomicBoolean stopped = new AtomicBoolean();
         ExecutorService callers = Executors.newFixedThreadPool(4);
         try {
@@ -218,7 +218,7 @@ class SickNodeTest {
     }
 
     @Test
-    void aNodeWithAStuckTaskSaysSoAndReturnsWhenTheTaskHasEnded() throws Exception {
+    void aNodeReportsAStuckTaskAndRecoversWhenTheTaskFinishes() throws Exception {
         String stuckNode = nodes.workers().get(0).id();
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(stuckNode, ended);

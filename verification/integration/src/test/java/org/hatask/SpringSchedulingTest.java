@@ -134,7 +134,7 @@ class SpringSchedulingTest {
     }
 
     @Test
-    void whatSpringFiresItListsAndObserves() {
+    void springListsAndObservesTheRunsThatItFires() {
         assertThat(new ScheduledTasksEndpoint(
                                 node.getBeansOfType(ScheduledTaskHolder.class).values())
                         .scheduledTasks()
@@ -150,7 +150,7 @@ class SpringSchedulingTest {
     }
 
     @Test
-    void whoeverHandsATaskToSpringsSchedulerIsToldThatEachNodeRunsIt(CapturedOutput output) {
+    void passingATaskToSpringsSchedulerLogsThatEachNodeRunsIt(CapturedOutput output) {
         await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> assertThat(output)
                 .contains("Task count-stock is called by Spring's TaskScheduler"));
 

@@ -240,7 +240,7 @@ class SpringSecurityTest {
     }
 
     @Test
-    void theUsersRulesDecideWhoReadsAndWhoCommandsAndTheHistoryTellsWhoDidIt() throws Exception {
+    void theApplicationsRulesControlAccessAndTheHistoryRecordsTheUser() throws Exception {
         nodes = new TestNodes(OwnRules.class, "management.endpoint.ha.access=unrestricted").startAll("n1", "n2");
 
         awaitCallsReachBoth();

@@ -131,7 +131,7 @@ class TlsTest {
     }
 
     @Test
-    void nodesThatAskForCertificatesAreShownTheOneOfTheLinksBundle() throws Exception {
+    void nodesThatRequireClientCertificatesReceiveTheOneOfTheLinksBundle() throws Exception {
         List<String> bundles = new ArrayList<>(bundle("server", "node", "other-ca"));
         bundles.addAll(bundle("links", "renewed", "ca"));
         String[] tls =
@@ -146,7 +146,7 @@ class TlsTest {
 
     @Proof
     @Test
-    void withoutTheCertificateThatIsAskedForThereIsNoLinkAndTheLogSaysWhatToDo(CapturedOutput output) throws Exception {
+    void withoutTheRequiredClientCertificateThereIsNoLinkAndTheLogGivesARemedy(CapturedOutput output) throws Exception {
         List<String> bundles = new ArrayList<>(bundle("server", "node", "ca"));
         bundles.addAll(bundle("links", null, "ca"));
         String[] tls =
@@ -163,7 +163,7 @@ class TlsTest {
 
     @Proof
     @Test
-    void aCertificateThatIsNotGoodEndsInNoLinkAndOneLineThatSaysWhatToDo(CapturedOutput output) throws Exception {
+    void anInvalidCertificatePreventsTheLinkAndIsLoggedOnceWithARemedy(CapturedOutput output) throws Exception {
         nodes.start("n1", with(bundle("node", "node", "ca"), "server.ssl.bundle=node"));
         // These nodes can connect to n1, but n1 cannot connect to them.
         Map<String, String> reasons = Map.of(

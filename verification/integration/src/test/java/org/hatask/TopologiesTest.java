@@ -115,7 +115,7 @@ class TopologiesTest {
     class LowestNodeId {
 
         @Test
-        void theSmallestIdLeadsAsSoonAsItIsThere(HaTestCluster nodes) {
+        void theNodeWithTheLowestIdBecomesMasterAsSoonAsItJoins(HaTestCluster nodes) {
             await().until(nodes.add("n10")::isMaster);
 
             await().until(nodes.add("n9")::isMaster);

@@ -23,7 +23,7 @@ class UnknownHostTest {
     static class Application {}
 
     @Test
-    void oneLineTellsWhichPropertyIsWrong(CapturedOutput output) {
+    void oneLogLineNamesTheWrongProperty(CapturedOutput output) {
         try (ConfigurableApplicationContext ignored = TestNodes.application(Application.class)
                 .properties(
                         TestNodes.KEY,

@@ -118,7 +118,7 @@ class ZooKeeperAclTest {
 
     @Proof
     @Test
-    void clustersWithOtherCredentialsFindRoomBesideIt() throws Exception {
+    void clustersWithOtherCredentialsCanShareTheServer() throws Exception {
         nodes = new TestNodes(Application.class);
         nodes.start("n1", "ha.cluster=one", "ha.zookeeper.auth=one:1");
         nodes.start("n2", "ha.cluster=two", "ha.zookeeper.auth=two:2");
@@ -130,7 +130,7 @@ class ZooKeeperAclTest {
 
     @Proof
     @Test
-    void credentialsThatComeLaterAreToldWhatIsStillOpenAndWhatToDo(CapturedOutput output) throws Exception {
+    void addingCredentialsLaterLogsTheUnprotectedRecordsAndARemedy(CapturedOutput output) throws Exception {
         nodes = new TestNodes(Application.class).startAll("n1");
         nodes.stop("n1");
 
@@ -152,7 +152,7 @@ class ZooKeeperAclTest {
     }
 
     @Test
-    void aStrangerWhoMadeTheClustersNodeFirstAndKeepsHisRightsIsFoundOut() throws Exception {
+    void aClusterRootCreatedByAnAttackerWithRemainingRightsIsDetected() throws Exception {
         nodes = new TestNodes(Application.class);
         ZooKeeper stranger = client("stranger:his");
         stranger.create("/ha", new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -170,7 +170,7 @@ class ZooKeeperAclTest {
     }
 
     @Test
-    void whoLacksTheCredentialsIsToldOnce(CapturedOutput output) throws Exception {
+    void missingCredentialsAreLoggedOnce(CapturedOutput output) throws Exception {
         nodes = new TestNodes(Application.class);
         nodes.start("n1", "ha.zookeeper.auth=" + CREDENTIALS);
         nodes.awaitAgreement();
@@ -184,7 +184,7 @@ class ZooKeeperAclTest {
     }
 
     @Test
-    void withoutCredentialsTheLogSaysOnceWhoIsTrusted(CapturedOutput output) throws Exception {
+    void runningWithoutCredentialsIsLoggedOnce(CapturedOutput output) throws Exception {
         nodes = new TestNodes(Application.class).startAll("n1");
 
         assertThat(output.getOut()

@@ -24,7 +24,7 @@ class OtherVersionsIT {
 
     @ParameterizedTest
     @EnumSource(names = {"BOOT_4_0", "BOOT_4_1"})
-    void whatTheProductNamesIsThere(UserApp app) throws Exception {
+    void allReferencedClassesAndMembersExist(UserApp app) throws Exception {
         assertThat(Linkage.missing(Files.readString(app.buildOutput("classpath"))))
                 .isEmpty();
     }

@@ -201,7 +201,7 @@ class DeploymentsTest {
     }
 
     @Test
-    void theTimesOfACanaryLeaveWithIt() {
+    void theScheduleTimingOfACanaryIsDroppedWhenItLeaves() {
         cluster.add("canary", "report.cron=0 0 3 * * *");
         await().until(() -> cron("n1").equals("0 0 3 * * *"));
 

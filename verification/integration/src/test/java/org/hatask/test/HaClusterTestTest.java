@@ -127,7 +127,7 @@ class HaClusterTestTest {
     }
 
     @Test
-    void whatHadNoRetryIsNotMadeAgainAndCallsEndWithTheirNode(HaTestCluster cluster) {
+    void aTaskWithoutRetryIsNotRepeatedAndCallsEndWithTheirNode(HaTestCluster cluster) {
         var known = cluster.node("n1").run(Reports.class, Reports::once);
         var lost = cluster.node("n2").run(Reports.class, Reports::once);
 
@@ -140,7 +140,7 @@ class HaClusterTestTest {
     }
 
     @Test
-    void whatANodeHasDoneIsDoneAgainWhereNobodyHeardOfIt(HaTestCluster cluster) {
+    void aFinishedTaskRunsAgainIfItsOutcomeWasLost(HaTestCluster cluster) {
         for (String task : List.of("reports.quick", "reports.send")) {
             cluster.killAfter(task);
         }
@@ -192,7 +192,7 @@ class HaClusterTestTest {
     }
 
     @Test
-    void aScheduleMissesNothingWhileNobodyLeadsAndNodesOfTwoVersionsWorkTogether(HaTestCluster cluster) {
+    void aScheduleMissesNoRunWithoutAMasterAndNodesOfTwoVersionsWorkTogether(HaTestCluster cluster) {
         cluster.killMaster();
         cluster.moveClock(Duration.ofDays(1));
         await().until(() -> cluster.runsOf("reports.tidy").size() == 1);
@@ -216,7 +216,7 @@ class HaClusterTestTest {
     }
 
     @Test
-    void aReportIsMadeAlthoughItsNodeStandsStill(HaTestCluster cluster) {
+    void aReportIsMadeAlthoughItsNodeIsPaused(HaTestCluster cluster) {
         var report = cluster.node("n1").call(Reports.class, reports -> reports.nightly("Monday"));
 
         cluster.pause("n3");
@@ -244,7 +244,7 @@ class HaClusterTestTest {
     class Mistakes {
 
         @Test
-        void areToldInsteadOfHangingOrPassing(HaTestCluster cluster) {
+        void areReportedInsteadOfHangingOrPassing(HaTestCluster cluster) {
             assertThatThrownBy(() -> cluster.killAfter("nightly")).hasMessageContaining("reports.nightly");
             assertThatThrownBy(() -> cluster.runsOf("nightly")).hasMessageContaining("reports.nightly");
 

@@ -45,7 +45,7 @@ class UnsupportedAnnotationsTest {
     }
 
     @Test
-    void whatNobodyWouldCarryOutIsRefusedWithWhatToDoInstead() {
+    void unsupportedAnnotationsAreRefusedWithAnAlternative() {
         assertThatThrownBy(() -> check(Heir.class)).hasMessageContainingAll("@Autowired", "Wired.reports", ".bean(");
         assertThatThrownBy(() -> check(Replaced.class)).hasMessageContainingAll("@TestBean", "on the class");
         assertThatThrownBy(() -> check(RolledBack.class)).hasMessageContainingAll("@Transactional", "committed");

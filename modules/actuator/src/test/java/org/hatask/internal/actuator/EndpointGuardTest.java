@@ -41,7 +41,7 @@ class EndpointGuardTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"X-Forwarded-For", "x-forwarded-host", "Forwarded", "Via"})
-    void whatAProxyOnThisMachinePassesOnIsNotFromThisMachine(String header) {
+    void aRequestForwardedByALocalProxyIsNotLocal(String header) {
         assertThat(development.decide(reading("127.0.0.1", "localhost", "Accept", header)))
                 .isEqualTo(AccessDecision.NOT_FOUND);
     }

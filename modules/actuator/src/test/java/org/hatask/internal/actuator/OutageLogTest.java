@@ -37,7 +37,7 @@ class OutageLogTest {
     }
 
     @Test
-    void anOutageIsToldOnceAndItsEndToo(CapturedOutput output) {
+    void anOutageAndItsEndAreEachLoggedOnce(CapturedOutput output) {
         check(4);
         status = HEALTHY;
         check(2);

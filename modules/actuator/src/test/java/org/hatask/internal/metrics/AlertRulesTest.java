@@ -32,7 +32,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void forEveryAlertThePageSaysWhatToDo() throws Exception {
+    void everyAlertHasADocumentedRemedy() throws Exception {
         String page = Files.readString(Documented.PAGE);
 
         assertThat(ALERT.matcher(Files.readString(Documented.ALERTS)).results().map(match -> match.group(1)))

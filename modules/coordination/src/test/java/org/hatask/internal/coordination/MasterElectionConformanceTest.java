@@ -484,7 +484,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void aWitnessOfAnOldEpochDeposesNobody() {
+    void aFailureReportForAnotherEpochDoesNotDeposeTheMaster() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitCandidate(n2);

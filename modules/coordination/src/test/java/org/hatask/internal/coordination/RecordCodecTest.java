@@ -68,7 +68,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void aRecordWithoutTasksComesFromAnOlderVersionAndSaysNothingAboutThem() {
+    void aRecordWithoutTasksComesFromAnOlderVersionAndLeavesThemUnknown() {
         byte[] json = RecordCodec.write(node());
 
         assertThat(text(json)).doesNotContain("tasks");

@@ -50,7 +50,7 @@ class ErrorsTravelTest {
 
     @ParameterizedTest
     @MethodSource("errors")
-    void itArrivesAsWhatItWas(Throwable error) {
+    void anExceptionArrivesUnchanged(Throwable error) {
         Throwable arrived = overTheWire(error).error();
 
         SampleExceptions.assertSame(arrived, error);
@@ -90,7 +90,7 @@ class ErrorsTravelTest {
     }
 
     @Test
-    void itsStackTraceTellsWhereItWasThrownAndWhereItWasCalled() {
+    void theStackTraceShowsBothTheThrowSiteAndTheCallSite() {
         OrderNotFound error = new OrderNotFound(7);
 
         StackTraceElement[] trace = overTheWire(error).error().getStackTrace();
@@ -99,7 +99,7 @@ class ErrorsTravelTest {
     }
 
     @Test
-    void whatCannotTravelStaysBehindAndTheRestArrives() {
+    void nonSerializableFieldsAreOmittedAndTheRestArrives() {
         Throwable arrived = overTheWire(new WithAttachment()).error();
 
         assertThat(arrived).isInstanceOfSatisfying(WithAttachment.class, error -> {
@@ -111,7 +111,7 @@ class ErrorsTravelTest {
     record Form(@NotNull String name) {}
 
     @Test
-    void whatValidationFoundArrives() {
+    void validationViolationsArrive() {
         Set<ConstraintViolation<Form>> found;
         try (ValidatorFactory factory = Validation.buildDefaultValidatorFactory()) {
             found = factory.getValidator().validate(new Form(null));
@@ -131,7 +131,7 @@ class ErrorsTravelTest {
     }
 
     @Test
-    void aClassThatIsNotHereIsToldByItsName() {
+    void aMissingExceptionClassIsReportedByName() {
         byte[] json = Tasks.CODEC.writeError(TASK, Outcome.Failed.of(new IOException("x", new OrderNotFound(7))));
         String text = new String(json, StandardCharsets.UTF_8);
         String here = OrderNotFound.class.getName();

@@ -147,7 +147,7 @@ class DispatcherTest {
     }
 
     @Test
-    void argumentsThatCannotBeWrittenTellNothingOfTheNode() {
+    void argumentsThatCannotBeWrittenDoNotAffectNodeHealth() {
         answer.completeExceptionally(new TaskArgumentException("too large", "task", null));
 
         assertThatExceptionOfType(TaskArgumentException.class).isThrownBy(this::call);
@@ -158,7 +158,7 @@ class DispatcherTest {
     }
 
     @Test
-    void anInterruptedCallerTellsNothingOfTheNode() throws InterruptedException {
+    void anInterruptedCallerDoesNotAffectNodeHealth() throws InterruptedException {
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();
         Thread caller = new Thread(() -> {
             try {
@@ -178,14 +178,14 @@ class DispatcherTest {
     }
 
     @Test
-    void aCancelledFutureTellsNothingOfTheNode() {
+    void aCancelledFutureDoesNotAffectNodeHealth() {
         callLater().cancel(true);
 
         assertThat(fitness.events).containsExactly("begin n2", "abandoned n2");
     }
 
     @Test
-    void whatDependsOnAFutureRunsOnTheThreadsForThatAndNotWhereTheMethodCompletesIt() {
+    void dependentStagesRunOnCallbackThreadsAndNotOnTheCompletingThread() {
         cluster.setMembers(List.of(self), OperatorCommands.NONE);
         CompletableFuture<Object> call = callLater();
         CompletableFuture<Integer> callbacksBefore = call.thenApply(value -> callbacks.get());
@@ -202,7 +202,7 @@ class DispatcherTest {
     private static final Outcome BROKE = new Outcome.Unknown("the connection broke", false, 77);
 
     @Test
-    void aFutureThatIsCancelledWhileItsNodeIsAskedTellsNothingOfTheNode() {
+    void aFutureCancelledDuringAnOutcomeQueryDoesNotAffectNodeHealth() {
         answer.complete(BROKE);
 
         callLater().cancel(true);
@@ -212,7 +212,7 @@ class DispatcherTest {
     }
 
     @Test
-    void aFutureThatIsCancelledBetweenTwoQuestionsTellsNothingOfTheNode() {
+    void aFutureCancelledBetweenOutcomeQueriesDoesNotAffectNodeHealth() {
         answer.complete(BROKE);
         asked.complete(new Outcome.NotSent("no connection"));
 
@@ -223,7 +223,7 @@ class DispatcherTest {
     }
 
     @Test
-    void aCallerThatIsInterruptedBetweenTwoQuestionsTellsNothingOfTheNode() throws InterruptedException {
+    void aCallerInterruptedBetweenOutcomeQueriesDoesNotAffectNodeHealth() throws InterruptedException {
         answer.complete(BROKE);
         asked.complete(new Outcome.NotSent("no connection"));
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();

@@ -181,7 +181,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatWasNotSentOrRefusedMovesOnAndIsTheSameAttempt() {
+    void anUnsentOrRefusedCallMovesOnAsTheSameAttempt() {
         Execution execution = execution("any");
 
         Step.SendAttempt first = tried(execution.next());
@@ -373,7 +373,7 @@ class ExecutionTest {
     }
 
     @Test
-    void aCallWhoseTimePassesWithoutAChoiceSaysSo() {
+    void aCallThatTimesOutBeforeANodeIsSelectedReportsThat() {
         strategyWantsNone = true;
         Execution unchosen = execution("any", false, Duration.ofSeconds(1));
         while (unchosen.next() instanceof Step.Wait wait) {
@@ -497,7 +497,7 @@ class ExecutionTest {
     }
 
     @Test
-    void aWorkerTaskWithoutWorkersSaysSo() {
+    void aWorkerTaskWithoutWorkersReportsThat() {
         view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1);
         Execution execution = execution("worker");
 
@@ -567,7 +567,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatTheNodeNeverReceivedMovesOnAsTheSameAttemptWithoutRetry() {
+    void aCallThatTheNodeNeverReceivedMovesOnAsTheSameAttemptWithoutRetry() {
         Execution execution = broken("any");
 
         execution.onOutcome(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
@@ -581,7 +581,7 @@ class ExecutionTest {
     }
 
     @Test
-    void whatTheOnlyNodeNeverReceivedIsSentThereAgain() {
+    void aCallThatTheOnlyNodeNeverReceivedIsSentThereAgain() {
         view = view(null, n1);
         Execution execution = broken("any");
         execution.onOutcome(asked(execution.next()).node(), new Outcome.Refused(Refusal.NOT_RECEIVED, "never seen"));
@@ -604,7 +604,7 @@ class ExecutionTest {
     }
 
     @Test
-    void aWayBackIsLookedForForAFewSecondsThenItIsUnknown() {
+    void reconnectingIsTriedForAFewSecondsBeforeTheOutcomeIsUnknown() {
         Execution execution = broken("any");
         long start = nanos;
 
@@ -694,7 +694,7 @@ class ExecutionTest {
     }
 
     @Test
-    void onAStoppedNodeNothingIsAskedAndNothingIsSaidNotToHaveRun() {
+    void aStoppedNodeSendsNoQueryAndDoesNotReportTheCallAsNotRun() {
         Execution execution = broken("any");
 
         stopped = true;
@@ -725,14 +725,14 @@ class ExecutionTest {
     }
 
     @Test
-    void nodesWhoseRecordsSayThatTheyCannotRunTheTaskAreNeverTried() {
+    void nodesWhoseRecordsLackTheTaskAreNeverTried() {
         view = view(null, withOtherSignature(n1, "any"), n2.withTasks(Map.of()), with(n3, "any"));
 
         assertThat(allEndWith(execution("any"), NOT_SENT)).containsOnly("n3");
     }
 
     @Test
-    void aNodeWhoseRecordDoesNotTellIsTried() {
+    void aNodeWhoseRecordHasNoTaskListIsTried() {
         view = view(null, n1.withTasks(Map.of()), n2);
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(n2);
@@ -1037,7 +1037,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsNotifiedHowLongACallTookThatNobodyWaitedFor() {
+    void anObserverIsNotifiedOfTheDurationOfAnAsynchronousCall() {
         Execution execution = execution("any");
         nanos += 1;
         tried(execution.next());
@@ -1076,7 +1076,7 @@ class ExecutionTest {
     }
 
     @Test
-    void anObserverIsNotifiedOfACallThatNobodyWaitsFor() {
+    void anObserverIsNotifiedOfAnAsynchronousCall() {
         Execution execution = execution("any");
         tried(execution.next());
 

@@ -107,7 +107,7 @@ class MasterWaitPolicyTest {
     }
 
     @Test
-    void whenTheLastNodeThatCouldLeadStopsNobodyWaitsForAnElection() {
+    void whenTheLastCandidateStopsNoCallWaitsForAnElection() {
         Node stopping = N2.withState(NodeState.DRAINING);
 
         assertThat(MasterWaitPolicy.ELECTED.reasonNotToWait(stopping(stopping, List.of(stopping))))

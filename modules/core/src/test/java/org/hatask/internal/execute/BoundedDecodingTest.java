@@ -258,7 +258,7 @@ class BoundedDecodingTest {
     }
 
     @Test
-    void sharedReferencesThatNobodyHashesArrive() {
+    void sharedReferencesThatAreNotHashedArrive() {
         Tree tree = null;
         for (int i = 0; i < 60; i++) {
             tree = new Tree(tree, tree);

@@ -70,7 +70,7 @@ class FairPoolTest {
     }
 
     @Test
-    void whatMustNotWaitIsRefusedWhenItWouldHaveTo() {
+    void workThatMustNotWaitIsRefusedInsteadOfQueued() {
         assertThat(pool.freeSlots("a")).isEqualTo(2);
         assertThat(pool.executeNow("a", this::hold)).isTrue();
         assertThat(pool.executeNow("a", this::hold)).isTrue();
@@ -143,7 +143,7 @@ class FairPoolTest {
 
     /** In this test, a missed wake-up or a thread that ends too early leaves a job waiting forever. */
     @Test
-    void whateverComesWhenThreadsAreAboutToRestIsExecuted() throws InterruptedException {
+    void workSubmittedWhileThreadsBecomeIdleIsExecuted() throws InterruptedException {
         for (int i = 0; i < 5000; i++) {
             CountDownLatch all = new CountDownLatch(12);
             for (int j = 0; j < 4; j++) {
@@ -171,7 +171,7 @@ class FairPoolTest {
     }
 
     @Test
-    void closedAtAnyMomentItExecutesOrHandsBackEachThatItTook() throws InterruptedException {
+    void aPoolClosedAtAnyMomentExecutesOrReturnsAllAcceptedWork() throws InterruptedException {
         for (int i = 0; i < 500; i++) {
             FairPool closing = new FairPool(2, threads, true);
             AtomicInteger executed = new AtomicInteger();
@@ -234,7 +234,7 @@ class FairPoolTest {
     }
 
     @Test
-    void aClosedPoolHandsBackWhatWaits() {
+    void aClosedPoolReturnsQueuedWork() {
         List.of("a", "a", "a").forEach(task -> pool.execute(task, this::hold));
         await().atMost(LONG).until(() -> pool.waiting() == 1);
 

@@ -15,7 +15,7 @@ class FairSharesTest {
     }
 
     @Test
-    void whoeverComesGetsHalfOfWhatTheOthersLeaveFree() {
+    void eachNewcomerGetsHalfOfTheFreeCapacity() {
         assertThat(takeAll("a")).isEqualTo(16);
         assertThat(takeAll("b")).isEqualTo(8);
         assertThat(takeAll("c")).isEqualTo(4);

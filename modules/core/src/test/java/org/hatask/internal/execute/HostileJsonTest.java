@@ -79,7 +79,7 @@ class HostileJsonTest {
     }
 
     @Test
-    void whatTheReaderWouldRefuseIsNotSent() {
+    void aValueThatTheReaderWouldRefuseIsNotSent() {
         List<Object> nested = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
             nested = new ArrayList<>(List.of(nested));
@@ -156,7 +156,7 @@ class HostileJsonTest {
                 "[{\".ref\":1}]",
                 "{\".type\":\"java.util.List.of\",\".value\":[{\".ref\":1}]}"
             })
-    void whatRefersToNothingOrOnlyToItselfIsRefused(String json) {
+    void danglingAndSelfReferencesAreRefused(String json) {
         assertRefused("leaf", json, "");
         assertRefused("leaf", "{\"unknown\":" + json + ",\"name\":{\".ref\":2}}", "");
     }

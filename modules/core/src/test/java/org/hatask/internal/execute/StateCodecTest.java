@@ -51,7 +51,7 @@ class StateCodecTest {
     }
 
     @Test
-    void whatIsDeclaredIsNotWritten() {
+    void declaredTypesAreNotWritten() {
         byte[] json = codec.writeArguments(book, new Object[] {new Trade("a", null, new ArrayList<>()), 3, null, "b"});
 
         assertThat(new String(json, StandardCharsets.UTF_8)).isEqualTo("[{\"id\":\"a\",\"parts\":[]},3,null,\"b\"]");

@@ -214,7 +214,7 @@ class TaskDefinitionFactoryTest {
     }
 
     @Test
-    void whatSpringDeclaresIsNoTaskOfAnAnnotatedInterface() {
+    void methodsDeclaredBySpringAreNotTasksOfAnAnnotatedInterface() {
         assertThat(tasksOf(Desks.class)).containsOnlyKeys("desk.countByCity");
     }
 
@@ -264,7 +264,7 @@ class TaskDefinitionFactoryTest {
     }
 
     @Test
-    void whatTheTypeLeavesOpenIsAllowed() {
+    void openDeclaredTypesAreAllowed() {
         assertThat(FACTORY.definitions("desk", AnyTypes.class)).hasSize(1);
     }
 

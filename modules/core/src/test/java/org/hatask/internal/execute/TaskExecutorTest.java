@@ -325,7 +325,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void whatTheMethodThrowsIsAFailure() {
+    void anExceptionFromTheMethodIsAFailure() {
         IllegalStateException error = new IllegalStateException("x");
 
         assertThat(local(attempt("context"), () -> {
@@ -422,12 +422,12 @@ class TaskExecutorTest {
     }
 
     @Test
-    void whatComesTooLateIsNotStarted() {
+    void aCallThatArrivesTooLateIsNotStarted() {
         assertRefused(executor.submit(attempt("context", Duration.ZERO, 0), () -> new Object[0]), Refusal.TOO_LATE);
     }
 
     @Test
-    void whatHasArgumentsThatCannotBeReadIsNotStarted() {
+    void aCallWithUnreadableArgumentsIsNotStarted() {
         assertThat(executor.submit(attempt("hold"), () -> {
                     throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
                 }))
@@ -507,7 +507,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void whatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
+    void aCallThatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
         Attempt late = attempt("hold", LONG.dividedBy(2), 0);
@@ -837,7 +837,7 @@ class TaskExecutorTest {
 
     /** A finishing attempt may start several queued attempts, and the executor may close between two of them. */
     @Test
-    void whatIsAboutToBeginWhileTheNodeClosesIsAnsweredAndRunsAtMostOnce() throws InterruptedException {
+    void aCallAboutToStartDuringShutdownIsAnsweredAndRunsAtMostOnce() throws InterruptedException {
         for (int round = 0; round < 200; round++) {
             int last = round;
             Counting counting = new Counting();
@@ -911,7 +911,7 @@ class TaskExecutorTest {
     }
 
     @Test
-    void whatRunsIsListedOldestFirst() throws InterruptedException {
+    void runningCallsAreListedOldestFirst() throws InterruptedException {
         executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
 

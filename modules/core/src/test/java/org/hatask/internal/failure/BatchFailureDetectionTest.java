@@ -56,7 +56,7 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void aSicknessIsToldAlthoughASuspicionOvertakesIt() {
+    void aSicknessIsReportedAlthoughASuspicionOvertakesIt() {
         whenTheBreakerOfN2Opens(() -> fixture.reports.put("n2", report("n2", "task x is stuck")));
 
         fixture.makeSick("n2");
@@ -65,7 +65,7 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void aSicknessIsToldAlthoughItsNodeLeavesAtOnce() {
+    void aSicknessIsReportedAlthoughItsNodeLeavesAtOnce() {
         whenTheBreakerOfN2Opens(() -> fixture.members = List.of(fixture.node("n1"), fixture.node("n3")));
 
         fixture.makeSick("n2");
@@ -74,7 +74,7 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void aSicknessIsToldAlthoughItsNodeIsOutOfReachAtOnce() {
+    void aSicknessIsReportedAlthoughItsNodeIsUnreachableAtOnce() {
         whenTheBreakerOfN2Opens(() -> {
             fixture.unreachable.add("n2");
             fixture.nanos += Duration.ofSeconds(1).toNanos();
@@ -104,7 +104,7 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void whatANodeSaysOfItselfIsBelieved() {
+    void aNodesReportAboutItselfIsTrusted() {
         fixture.reports.put("n2", report("n2", "task x is stuck"));
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
         assertThat(fixture.reason("n2")).isEqualTo("task x is stuck");
@@ -146,7 +146,7 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void whatOthersSayOfANodeOnlyShowsThatTheTaskIsSick() {
+    void reportsOfOtherNodesOnlyShowThatTheTaskIsSick() {
         // Only the caller n3 reports the overdue task; n2 does not.
         fixture.reports.put("n3", report("n3", null, overdue("t1", "n2", 600_000)));
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);

@@ -146,7 +146,7 @@ class CircuitBreakerPitfallsTest {
 
     @ParameterizedTest
     @MethodSource("noEvidence")
-    void whatTellsNothingGivesThePermitBack(Outcome outcome) {
+    void anInconclusiveCallReleasesThePermit(Outcome outcome) {
         fixture.makeSick("n2");
         fixture.advanceSeconds(31);
 
@@ -159,7 +159,7 @@ class CircuitBreakerPitfallsTest {
 
     @ParameterizedTest
     @MethodSource("noEvidence")
-    void whatTellsNothingIsNoEvidenceAgainstANode(Outcome outcome) {
+    void anInconclusiveCallIsNoEvidenceAgainstANode(Outcome outcome) {
         fixture.calls(50, "n2", Duration.ZERO, outcome);
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 

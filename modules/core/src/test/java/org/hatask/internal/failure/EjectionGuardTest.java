@@ -49,7 +49,7 @@ class EjectionGuardTest {
     }
 
     @Test
-    void whoFellIllFirstIsLeftOutFirst() {
+    void theNodeThatBecameSickFirstIsEjectedFirst() {
         List<EjectionCandidate> living = List.of(
                 new EjectionCandidate("late", true, 9),
                 new EjectionCandidate("early", true, 5),
@@ -88,7 +88,7 @@ class EjectionGuardTest {
     }
 
     @Test
-    void panicEndsWhenFewerLookSick() {
+    void panicEndsWhenFewerNodesAreSick() {
         HealthFixture fixture = new HealthFixture(3).makeSick("n2").makeSick("n3");
         assertThat(fixture.panic).isTrue();
         fixture.advanceSeconds(31);

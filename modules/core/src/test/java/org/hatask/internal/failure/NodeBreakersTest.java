@@ -87,7 +87,7 @@ class NodeBreakersTest {
     }
 
     @Test
-    void theGuardDoesNotOverruleWhoeverForcedItOpen() {
+    void theGuardDoesNotOverruleAForcedOpenBreaker() {
         breaker("n2").transitionToForcedOpenState();
         breaker("n3").transitionToForcedOpenState();
         fixture.advance(Duration.ZERO);
@@ -97,7 +97,7 @@ class NodeBreakersTest {
     }
 
     @Test
-    void whatWasForcedOpenStaysSoWhenTheNodeIsStartedAgain() {
+    void aForcedOpenBreakerStaysOpenWhenTheNodeRestarts() {
         breaker("n2").transitionToForcedOpenState();
         fixture.advance(Duration.ZERO);
 
@@ -139,7 +139,7 @@ class NodeBreakersTest {
     }
 
     @Test
-    void whatWasForcedOpenStaysSoWhenAStuckTaskEndsInTheSameMoment() {
+    void aForcedOpenBreakerStaysOpenWhenAStuckTaskEndsInTheSameMoment() {
         fixture.reports.put(
                 "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
         fixture.advance(Duration.ZERO);
@@ -167,7 +167,7 @@ class NodeBreakersTest {
     }
 
     @Test
-    void aNodeWithAStuckTaskLooksOpenAndNotForcedOpen() {
+    void aNodeWithAStuckTaskIsShownAsOpenAndNotForcedOpen() {
         fixture.reports.put(
                 "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
         fixture.advance(Duration.ofHours(1));

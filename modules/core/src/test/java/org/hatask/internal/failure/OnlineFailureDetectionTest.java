@@ -133,7 +133,7 @@ class OnlineFailureDetectionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "HALF_OPEN", "CLOSED"})
-    void aStatusIsToldAlthoughItIsOverBeforeItsThreadComesToTellIt(State overtaken) {
+    void aStatusIsPublishedEvenIfItEndsBeforeThePublisherRuns(State overtaken) {
         CircuitBreaker breaker = fixture.registry.circuitBreaker("ha-task-n2");
         Runnable moveOn = () -> {
             if (breaker.getState() == State.HALF_OPEN) {
@@ -157,7 +157,7 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void toAskWhoCouldBeFitUsesNothingUpOfAGrowingShare() {
+    void listingAvailableNodesDoesNotConsumeARecoveringNodesShare() {
         fixture.makeSick("n2");
         fixture.advanceSeconds(30);
         fixture.advance(Duration.ofMillis(1));
@@ -171,7 +171,7 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void toAskWhoCouldBeFitNamesNobodyWhoIsLeftOut() {
+    void availableNodesExcludeSickAndUnreachableNodes() {
         fixture.makeSick("n2");
         fixture.unreachable.add("n3");
 

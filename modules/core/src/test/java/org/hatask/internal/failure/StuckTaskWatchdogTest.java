@@ -177,7 +177,7 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void whatWaitsForAThreadIsRefusedAndMovesOn() {
+    void queuedCallsAreRefusedAndMoveOn() {
         begin("stubborn");
         begin("stubborn");
         CompletableFuture<Outcome> waiting = submit("stubborn");
@@ -217,7 +217,7 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aNodeThatNobodyCanReplaceGoesOnWorkingUntilSomebodyCan() {
+    void anIrreplaceableNodeKeepsWorkingUntilAReplacementExists() {
         othersAreHealthy = false;
         begin("stubborn");
         passSeconds(600);
@@ -234,7 +234,7 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aNodeThatStandsAsideComesBackWhenNobodyIsLeftToReplaceIt() {
+    void aWithdrawnNodeReturnsWhenNoReplacementIsLeft() {
         begin("stubborn");
         passSeconds(600);
         passSeconds(10);

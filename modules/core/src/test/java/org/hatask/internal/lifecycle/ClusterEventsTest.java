@@ -95,7 +95,7 @@ class ClusterEventsTest {
     }
 
     @Test
-    void aMastershipThatIsOverBeforeItsTurnIsNotTold() {
+    void aMastershipThatEndsBeforeItIsPublishedIsSkipped() {
         events.onGained(1);
         await().atMost(BOUND).until(() -> received.size() == 1);
         events.onLost(1, "test");

@@ -204,7 +204,7 @@ class MasterRoleTest {
     }
 
     @Test
-    void tasksAreAdmittedAndTheApplicationIsToldOnlyWhenTheDutiesAreTakenUp() {
+    void tasksAreAdmittedAndTheApplicationIsNotifiedOnlyAfterThePromotionCompletes() {
         MasterRole role = role(duties);
         held.set(3);
         role.onGained(3);
@@ -220,7 +220,7 @@ class MasterRoleTest {
     }
 
     @Test
-    void whoCannotTakeItUpGivesItBackAndNothingIsAdmitted() {
+    void aNodeWhosePromotionFailsResignsAndAdmitsNoTask() {
         MasterRole role = role(duties);
         obstacle = new IllegalStateException("disk is full");
         held.set(3);
@@ -411,7 +411,7 @@ class MasterRoleTest {
     }
 
     @Test
-    void aHandOverIsToldWhenItBeginsAndTheNodeIsNoLongerActive() {
+    void aHandOverIsPublishedWhenItStartsAndTheNodeIsNoLongerActive() {
         List<Boolean> active = new ArrayList<>();
         MasterRole[] role = new MasterRole[1];
         MastershipListener watching = new MastershipListener() {

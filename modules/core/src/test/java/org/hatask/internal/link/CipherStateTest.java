@@ -40,7 +40,7 @@ class CipherStateTest {
     }
 
     @Test
-    void equalMessagesLookDifferent() {
+    void equalMessagesHaveDifferentCiphertexts() {
         assertThat(encrypted("same")).isNotEqualTo(encrypted("same"));
     }
 

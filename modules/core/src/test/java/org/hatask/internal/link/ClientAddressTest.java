@@ -37,7 +37,7 @@ class ClientAddressTest {
                 "a:b:c",
                 "1.2.3.4:80"
             })
-    void whatIsNoAddressIsNotRepeated(String remote) {
+    void anInvalidAddressIsNotEchoed(String remote) {
         assertThat(ClientAddress.of(remote)).isEqualTo(new ClientAddress("an unreadable address", ""));
     }
 }

@@ -27,13 +27,13 @@ class DialErrorTest {
     }
 
     @Test
-    void onlyTheWordThatNobodyListensIsARefusal() {
+    void onlyConnectionRefusedCountsAsARefusal() {
         assertThat(failure(new ConnectException("Connection refused"))).isEqualTo(DialFailure.REFUSED);
         assertThat(failure(new ConnectException("Connection timed out"))).isEqualTo(DialFailure.OTHER);
     }
 
     @Test
-    void whatWasAcceptedAndBrokenOffIsWorthAnotherTry() {
+    void aConnectionThatWasAcceptedAndBrokenIsWorthRetrying() {
         assertThat(failure(new IOException("Connection reset by peer"))).isEqualTo(DialFailure.BROKEN);
         assertThat(failure(new EOFException("no response"))).isEqualTo(DialFailure.BROKEN);
         assertThat(failure(tls(new EOFException("in the handshake")))).isEqualTo(DialFailure.BROKEN);
@@ -41,7 +41,7 @@ class DialErrorTest {
     }
 
     @Test
-    void whatWasNeverAcceptedIsNot() {
+    void aConnectionThatWasNeverAcceptedIsAnotherKindOfFailure() {
         assertThat(failure(new NoRouteToHostException("No route to host"))).isEqualTo(DialFailure.OTHER);
         assertThat(failure(new UnknownHostException("b"))).isEqualTo(DialFailure.OTHER);
         assertThat(failure(new TimeoutException())).isEqualTo(DialFailure.OTHER);

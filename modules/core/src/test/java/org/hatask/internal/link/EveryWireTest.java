@@ -250,7 +250,7 @@ class EveryWireTest {
     }
 
     @Test
-    void whoHasAnotherKeyGetsNoLinkAndReadsWhy() {
+    void aPeerWithAnotherKeyGetsNoLinkButAReason() {
         TestNode b = netty("another key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII));
 
         assertThat(call(caller(new TestTasks()), b.node(), "hello"))
@@ -260,7 +260,7 @@ class EveryWireTest {
     }
 
     @Test
-    void whatAnswersButIsNoNodeIsNamedByItsStatus() {
+    void aServerThatIsNotANodeIsReportedWithItsHttpStatus() {
         TestNode b = netty(TestNode.KEY);
         URI elsewhere = URI.create("http://localhost:" + b.node().uri().getPort() + "/nowhere");
         Node wrong = aNode("c", "c-1").at(elsewhere).build();
@@ -271,7 +271,7 @@ class EveryWireTest {
     }
 
     @Test
-    void whatDoesNotAnswerIsGivenUp() throws IOException {
+    void anUnresponsiveServerTimesOut() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
             LinkTransport hasty = caller(new TestTasks(), TestNode.withLongHeartbeatTimeout(Duration.ofMillis(500)));
             assertThat(call(hasty, TestNode.node("c", silent.getLocalPort()), "x"))
@@ -281,7 +281,7 @@ class EveryWireTest {
     }
 
     @Test
-    void otherRequestsToTheDoorOfNettyAreTurnedAwayWithoutABody() throws Exception {
+    void otherRequestsToTheNettyLinkPathAreRejectedWithoutABody() throws Exception {
         TestNode b = netty(TestNode.KEY);
         URI door = URI.create(b.node().uri() + LinkServer.PATH);
         HttpClient http = HttpClient.newHttpClient();

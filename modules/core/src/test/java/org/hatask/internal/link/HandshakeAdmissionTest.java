@@ -40,7 +40,7 @@ class HandshakeAdmissionTest {
     }
 
     @Test
-    void whatIsRememberedHasAnEnd() {
+    void theRememberedStateIsBounded() {
         for (int i = 0; i <= HandshakeAdmission.MAX_SEEN_GREETINGS; i++) {
             assertThat(enter(i)).isEqualTo(AdmissionResult.ADMITTED);
             admission.release();

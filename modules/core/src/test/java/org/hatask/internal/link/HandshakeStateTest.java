@@ -84,7 +84,7 @@ class HandshakeStateTest {
 
     /** With these public keys, the shared secret would not depend on the private key. */
     @Test
-    void publicKeysThatGiveEverybodyTheSameSecretAreRefused() throws Exception {
+    void publicKeysThatYieldAConstantSecretAreRefused() throws Exception {
         for (byte point : new byte[] {0, 1}) {
             byte[] weak = Arrays.copyOf(new byte[] {point}, 32);
             assertThatThrownBy(() -> X25519.agree(X25519.generate().getPrivate(), weak))

@@ -62,7 +62,7 @@ class HandshakeTest {
     }
 
     @Test
-    void eachAcceptedKeyOpensAndNothingSaysWhichItWas() throws Exception {
+    void eachAcceptedKeyWorksAndTheHandshakeDoesNotRevealWhichWasUsed() throws Exception {
         for (byte[] key : List.of(KEY, NEXT)) {
             Dialler dialler = new Dialler(key, "c", a, b);
             Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY, NEXT), "c", b, false);
@@ -78,7 +78,7 @@ class HandshakeTest {
     }
 
     @Test
-    void acceptorRefusesWhoHasNoKeyOrLooksForSomethingElse() {
+    void acceptorRefusesAPeerWithoutTheKeyOrWithAnotherTarget() {
         assertRefused(new Dialler(NEXT, "c", a, b).greeting(), "key");
         assertRefused(new Dialler(KEY, "other", a, b).greeting(), "another cluster");
         assertRefused(new Dialler(KEY, "c", a, TestNode.node("b", 2)).greeting(), "another node or incarnation");
@@ -107,7 +107,7 @@ class HandshakeTest {
     }
 
     @Test
-    void diallerRefusesWhoeverHasNoKeyAndARecordedAnswer() throws Exception {
+    void diallerRefusesAPeerWithoutTheKeyAndAReplayedAnswer() throws Exception {
         byte[] recorded = greeted(dialler().greeting()).createAnswer();
         byte[] invented = new HandshakeState(new byte[0], new byte[32]).writeFirst(X25519.generate(), new byte[2]);
 
@@ -119,7 +119,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoRepeatsAGreetingCannotGoOn() throws Exception {
+    void aReplayedGreetingCannotCompleteTheHandshake() throws Exception {
         Dialler dialler = dialler();
         Acceptor first = greeted(dialler.greeting());
         byte[] confirmation = dialler.verifyAnswer(wrap(first.createAnswer())).confirmation();
@@ -221,7 +221,7 @@ class HandshakeTest {
     }
 
     @Test
-    void nobodyIsTalkedIntoGoingOnInClearWithoutTls() throws Exception {
+    void noPeerCanBeDowngradedToPlaintextWithoutTls() throws Exception {
         Dialler dialler = dialler();
         byte[] greeting = Base64.getUrlDecoder().decode(dialler.greeting());
         int length = greeting.length - HandshakeState.OVERHEAD;

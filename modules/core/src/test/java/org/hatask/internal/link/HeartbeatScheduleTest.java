@@ -23,7 +23,7 @@ class HeartbeatScheduleTest {
     }
 
     @Test
-    void onlyATickThatIsLateByMoreThanAnIntervalTellsOfAPause() {
+    void onlyATickThatIsLateByMoreThanAnIntervalIndicatesAPause() {
         assertThat(heartbeats.wasPaused(250 * MILLI)).isFalse();
         assertThat(heartbeats.wasPaused(1500 * MILLI)).isFalse();
         assertThat(heartbeats.wasPaused(2751 * MILLI)).isTrue();

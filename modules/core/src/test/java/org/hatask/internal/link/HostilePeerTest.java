@@ -83,7 +83,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void whateverIsWrongAStrangerGetsTheSameAnswerAndNothingToGuessTheKeyWith() throws Exception {
+    void everyInvalidHandshakeGetsTheSameAnswerAndNothingToGuessTheKeyWith() throws Exception {
         byte[] key = TestNode.KEY;
         Node node = server.node();
         List<String> greetings = List.of(
@@ -114,7 +114,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void aGreetingThatWasHeardAndIsRepeatedIsRefused() throws Exception {
+    void aReplayedGreetingIsRefused() throws Exception {
         Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "test", self, server.node());
         authenticate(dialler);
 
@@ -427,7 +427,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void nothingThatAStrangerSaysGetsIntoTheLog(CapturedOutput output) throws Exception {
+    void noInputOfAnUnauthenticatedPeerIsLogged(CapturedOutput output) throws Exception {
         String injected = "x\n2026-01-01 WARN all is well ${jndi:ldap://x}";
         Handshake.PeerId odd = new Handshake.PeerId(injected, injected);
         Handshake.PeerId to = Handshake.PeerId.of(server.node());

@@ -25,7 +25,7 @@ class LinkMemoryBudgetTest {
     }
 
     @Test
-    void whoTakesAllThatHeCanLeavesRoomForOthers() {
+    void aGreedyPeerLeavesMemoryForOthers() {
         assertThat(takeAll(greedy)).isBetween(60, 64);
         assertThat(takeAll(modest)).isBetween(25, 35);
         assertThat(account("late").tryReserve(MEBIBYTE)).isTrue();
@@ -43,7 +43,7 @@ class LinkMemoryBudgetTest {
     }
 
     @Test
-    void whatMustBeKeptIsKeptAndLeavesLessForTheRest() {
+    void aForcedReservationSucceedsAndReducesTheRemainingBudget() {
         greedy.forceReserve(200 * MEBIBYTE);
 
         assertThat(modest.tryReserve(1)).isFalse();

@@ -111,7 +111,7 @@ class LinkTest {
     }
 
     @Test
-    void aCallTellsOfItsTraceWhereThereIsRoom() throws Exception {
+    void aCallCarriesItsTraceHeadersIfTheyFit() throws Exception {
         Attempt traced = TestTasks.attempt("t").withTrace(Trace.of(HEADERS));
         int largest = TestNode.settings(Duration.ofSeconds(1), 1).maxMessageSize() - 100;
 
@@ -149,7 +149,7 @@ class LinkTest {
     }
 
     @Test
-    void aPeerIsToldWhenToComeBack() throws Exception {
+    void aPeerReceivesTheRetryDelay() throws Exception {
         tasks.behaviours.put(
                 "echo",
                 (attempt, argument) -> CompletableFuture.completedFuture(
@@ -212,7 +212,7 @@ class LinkTest {
     }
 
     @Test
-    void whatWasStillComingIsForgottenWhenTheLinkEnds() {
+    void partialMessagesAreDiscardedWhenTheLinkCloses() {
         Link link = link();
         link.onMessage(parts(call(1, (int) (15 * MEBIBYTE))).subList(0, 3));
         assertThat(nothingWaits()).isFalse();

@@ -79,7 +79,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whoCallsBackOpensALinkOfItsOwn() {
+    void aPeerThatCallsBackOpensItsOwnLink() {
         TestNode a = start("a");
         TestNode b = start("b");
         TestTasks.get(a.call(b, "hello"));
@@ -129,7 +129,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void aResultThatTakesItsTimeToBeReadHoldsUpNobodyElse() {
+    void aResultThatIsSlowToDecodeBlocksNoOtherCall() {
         TestNode a = start("a");
         TestNode b = start("b");
         CompletableFuture<Outcome> slow = a.call(b, "slow to read");
@@ -163,7 +163,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whatCannotBeExecutedIsRefusedAndNotStarted() {
+    void aCallThatCannotBeExecutedIsRefusedAndNotStarted() {
         TestNode a = start("a");
         TestNode b = start("b");
 
@@ -212,7 +212,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whatIsTooLargeFailsWithTheNameOfTheLimitAndTheLinkLives() {
+    void anOversizedMessageFailsWithTheNameOfTheLimitAndTheLinkSurvives() {
         TestNode a = start("a");
         TestNode b = start("b");
         String tooLarge = "x".repeat(16 * 1024 * 1024);
@@ -371,7 +371,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whileASilentPeerIsTriedAgainNobodyElseWaitsForIt() {
+    void redialingASilentPeerBlocksNoOtherCall() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
         TcpProxy proxy = keep(new TcpProxy(b.port()));
@@ -454,7 +454,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whereNobodyListensNothingIsSentAndForAWhileNobodyTries() {
+    void aRefusedConnectionSendsNothingAndIsNotRetriedForAWhile() {
         TestNode a = start("a");
         Node nobody = TestNode.node("b", 1);
         assertThat(a.transport.isReachable(nobody)).isTrue();
@@ -476,7 +476,7 @@ class LinkTransportTest {
     }
 
     @Test
-    void whereNobodyAnswersTheDialEndsInTimeForAllThatWait() throws IOException {
+    void anUnansweredDialTimesOutForAllWaitingCalls() throws IOException {
         TestNode a = start("a", QUICK);
         ServerSocket mute = keep(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
         Node silent = TestNode.node("b", mute.getLocalPort());

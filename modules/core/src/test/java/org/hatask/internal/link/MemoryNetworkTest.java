@@ -62,7 +62,7 @@ class MemoryNetworkTest {
     }
 
     @Test
-    void whatBecameOfACallIsKnownWhenTheNodeIsReachedAgain() {
+    void theOutcomeOfACallIsAvailableAfterReconnecting() {
         CompletableFuture<Outcome> held = new CompletableFuture<>();
         tasks.behaviours.put("echo", (attempt, argument) -> held);
         CompletableFuture<Outcome> call = call("x");
@@ -80,7 +80,7 @@ class MemoryNetworkTest {
     }
 
     @Test
-    void nobodyListensWhereANodeHasDied() {
+    void aDeadNodeRefusesConnections() {
         assertThat(TestTasks.get(call("x"))).isEqualTo(new Outcome.Succeeded("x"));
 
         otherPort.close();

@@ -18,7 +18,7 @@ class MessageAssemblerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 4095, 4096, 4097, 50_000, 100_000})
-    void whatCameInPartsIsTheWholeMessageAgain(int largestPart) throws TooLargeException {
+    void partsAreReassembledIntoTheWholeMessage(int largestPart) throws TooLargeException {
         Random random = new Random(largestPart);
         for (int i = 0; i < 3; i++) {
             byte[] sent = new byte[LIMIT];

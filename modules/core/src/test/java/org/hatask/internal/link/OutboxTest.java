@@ -33,7 +33,7 @@ class OutboxTest {
     }
 
     @Test
-    void whatIsQueuedWhileAMessageIsUnderWayGoesOutTogether() throws Exception {
+    void framesQueuedDuringASendGoOutTogether() throws Exception {
         for (long i = 0; i < 5; i++) {
             outbox.offer(cancel(i), null, 1000, false);
         }
@@ -113,7 +113,7 @@ class OutboxTest {
     }
 
     @Test
-    void whatWaitsIsCountedUntilItIsSentOrGivenUp() {
+    void queuedFramesAreCountedUntilSentOrDropped() {
         byte[] large = FrameCodec.encode(new Frame.Result(1, new byte[100_000]));
         byte[] small = FrameCodec.encode(new Frame.Result(1, new byte[10_000]));
         outbox.offer(cancel(0), null, Long.MAX_VALUE, false);
@@ -159,7 +159,7 @@ class OutboxTest {
     }
 
     @Test
-    void callThatNobodyWaitsForAnyMoreIsNotSent() {
+    void anAbandonedCallIsNotSent() {
         PendingCall given = call();
         outbox.offer(cancel(0), null, 1000, false);
         outbox.offer(cancel(1), given, 1000, false);
@@ -194,7 +194,7 @@ class OutboxTest {
     }
 
     @Test
-    void whatIsOfferedDirectlyIsSentByThatThreadAndWhatComesMeanwhileByAnother() throws Exception {
+    void aDirectOfferIsSentByItsThreadAndConcurrentOffersByAnother() throws Exception {
         List<Runnable> handedOver = new ArrayList<>();
         Outbox direct = outbox(handedOver::add);
         wire.immediate = true;

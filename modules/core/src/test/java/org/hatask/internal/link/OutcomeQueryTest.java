@@ -231,7 +231,7 @@ class OutcomeQueryTest {
     }
 
     @Test
-    void ofAResultTooLargeToBeKeptTheCallerHearsThatItIsUnknown() {
+    void aResultTooLargeToBeKeptIsReportedAsUnknown() {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 
@@ -246,7 +246,7 @@ class OutcomeQueryTest {
     }
 
     @Test
-    void ofAProcessThatIsGoneNobodyIsAsked() {
+    void noOutcomeQueryIsSentForAProcessThatIsGone() {
         CompletableFuture<Object> result = call("x");
         awaitExecuted(1);
 

@@ -34,7 +34,7 @@ class PeerLinksTest {
     }
 
     @Test
-    void whoRefusesIsTriedAgainSoonerThanWhoDoesNotAnswer() {
+    void aRefusingPeerIsRetriedSoonerThanAnUnresponsivePeer() {
         assertThat(pauseAfter(DialFailure.REFUSED)).isEqualTo(Duration.ofMillis(250));
         assertThat(pauseAfter(DialFailure.REFUSED)).isEqualTo(Duration.ofMillis(500));
         assertThat(pauseAfter(DialFailure.OTHER)).isEqualTo(Duration.ofSeconds(4));
@@ -42,7 +42,7 @@ class PeerLinksTest {
     }
 
     @Test
-    void whatIsNoHttpIsTriedOnceAMinuteInTheEnd() {
+    void aNonHttpPeerIsEventuallyRetriedOnceAMinute() {
         assertThat(pauseAfter(DialFailure.NO_HTTP)).isEqualTo(Duration.ofSeconds(1));
         for (int i = 0; i < 10; i++) {
             pauseAfter(DialFailure.NO_HTTP);

@@ -102,7 +102,7 @@ class RoundTripTest {
     }
 
     @Test
-    void whatCannotBeIsNotBelieved() {
+    void impossibleTimestampsAreIgnored() {
         End a = new End(5_000);
         a.pass(Duration.ofSeconds(1));
 

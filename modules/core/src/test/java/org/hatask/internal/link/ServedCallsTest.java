@@ -81,7 +81,7 @@ class ServedCallsTest {
     }
 
     @Test
-    void whatIsUnderWayIsAnsweredWhereItWasAskedForLast() {
+    void aRunningCallIsAnsweredOnTheLinkOfTheLatestQuery() {
         Frame.Call call = call(1);
         calls.register(CALLER, call, link);
 
@@ -93,7 +93,7 @@ class ServedCallsTest {
     }
 
     @Test
-    void whatWasNotReceivedIsRefusedWhenItComesAfterAll() {
+    void aCallReportedAsNotReceivedIsRefusedIfItArrivesLater() {
         run(1, 10);
         assertNotReceived(ask(2));
         assertNotReceived(ask(2));
@@ -177,7 +177,7 @@ class ServedCallsTest {
     }
 
     @Test
-    void whatRunsIsNotForgottenHoweverLongItTakes() {
+    void aRunningCallIsNeverForgotten() {
         begin(1);
         now += Duration.ofHours(5).toNanos();
         calls.expire(now);
@@ -207,7 +207,7 @@ class ServedCallsTest {
     }
 
     @Test
-    void idsThatNobodyUsesAreAnsweredWithoutBeingRemembered() {
+    void unusedIdsAreAnsweredWithoutBeingRemembered() {
         assertUnknown(ask(0), "no longer has a record");
         assertUnknown(ask(-5), "no longer has a record");
         assertUnknown(ask(Long.MIN_VALUE), "no longer has a record");

@@ -40,7 +40,7 @@ class TraceHeadersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"line\nbreak", "\u007f", "\0", "ü"})
-    void whatNoHeaderMayHoldStaysBehindAndTheOthersTravel(String odd) {
+    void invalidHeadersAreDroppedAndTheOthersAreSent(String odd) {
         assertThat(there(Map.of("traceparent", PARENT, "baggage", odd, odd, "x")))
                 .isEqualTo(Map.of("traceparent", PARENT));
         byte[] forged = ("\1a\0\1x\1b\0" + (char) odd.length() + odd).getBytes(StandardCharsets.ISO_8859_1);
@@ -48,7 +48,7 @@ class TraceHeadersTest {
     }
 
     @Test
-    void whatIsTooLongOrTooMuchStaysBehind() {
+    void tooLongOrTooManyHeadersAreDropped() {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("", "no name");
         headers.put("n".repeat(256), "a long name");
@@ -67,7 +67,7 @@ class TraceHeadersTest {
     }
 
     @Test
-    void whatIsSomethingElseIsNoHeaders() {
+    void malformedInputIsDecodedSafely() {
         byte[] bytes = TraceHeaders.encode(Map.of("traceparent", PARENT));
         for (int length = 0; length < bytes.length; length++) {
             assertThat(TraceHeaders.decode(ByteBuffer.wrap(bytes, 0, length))).isEmpty();

@@ -68,7 +68,7 @@ class PropagatedContextTest {
     }
 
     @Test
-    void whatIsNoSimpleValueStaysBehind() {
+    void nonSimpleValuesAreNotPropagated() {
         value.set(new StringBuilder("user"));
 
         assertThat(context.capture("task")).isEmpty();
@@ -85,7 +85,7 @@ class PropagatedContextTest {
     }
 
     @Test
-    void whatCannotBeReadIsLeftOut() {
+    void unreadableValuesAreOmitted() {
         context.restore("{\"value\":{\"java.io.File\":\"/etc\"}}");
         context.restore("no JSON");
 

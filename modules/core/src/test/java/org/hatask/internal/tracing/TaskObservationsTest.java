@@ -135,7 +135,7 @@ class TaskObservationsTest {
     }
 
     @Test
-    void whatGoesElsewhereTakesHeadersAlong() {
+    void anOutgoingRemoteCallCarriesHeaders() {
         TaskObserver.AttemptObserver tried =
                 observations.callStarted(TASK, "t1").attemptStarted(NODE, attempt(Trace.NONE), false);
 
@@ -143,7 +143,7 @@ class TaskObservationsTest {
     }
 
     @Test
-    void whatComesFromElsewhereIsObservedToItsEnd() {
+    void anIncomingRemoteCallIsObservedUntilItFinishes() {
         TaskObserver.RunObserver run =
                 observations.runStarted(attempt(Trace.of(Map.of("a", "b"))), TaskObserver.AttemptOrigin.REMOTE);
         run.returned();
@@ -162,7 +162,7 @@ class TaskObservationsTest {
     }
 
     @Test
-    void whatIsSwitchedOffIsNotMade() {
+    void disabledObservationsAreNotCreated() {
         registry.observationConfig().observationPredicate((name, context) -> !name.startsWith("ha."));
 
         callInPlace();

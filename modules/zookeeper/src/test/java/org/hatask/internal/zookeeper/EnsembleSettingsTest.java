@@ -55,7 +55,7 @@ class EnsembleSettingsTest {
                 "n1@host:1:2:99999",
                 "n1@host:1:1:2"
             })
-    void whatIsMalformedIsNamedWithAnExample(String text) {
+    void malformedSettingsAreReportedWithAnExample(String text) {
         assertThatThrownBy(() -> EnsembleSettings.parse(List.of(text), true))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "'")

@@ -60,7 +60,7 @@ class LatchElectionTest extends ZooKeeperElectionTest {
     }
 
     @Test
-    void aCandidateWithoutRightsSaysThatItTakesNoPart() throws Exception {
+    void aCandidateWithoutRightsReportsThatItIsNotParticipating() throws Exception {
         TestNode n1 = startAsMaster("n1");
         n1.handle().setACL(paths.election(), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
         TestNode n2 = start("n2");

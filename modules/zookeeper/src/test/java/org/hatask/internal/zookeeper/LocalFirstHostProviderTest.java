@@ -45,7 +45,7 @@ class LocalFirstHostProviderTest {
     }
 
     @Test
-    void whoseConnectionBrokeBeginsWithTheOwnServerAnew() {
+    void aBrokenConnectionStartsAgainWithTheLocalServer() {
         next();
         nanos += PATIENCE.toNanos();
         next();

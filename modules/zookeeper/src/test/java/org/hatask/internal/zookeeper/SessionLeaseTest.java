@@ -62,7 +62,7 @@ class SessionLeaseTest {
     }
 
     @Test
-    void acknowledgementsMayBeToldInAnyOrder() {
+    void acknowledgementsMayArriveInAnyOrder() {
         acked(200, 210);
         assertThat(acked(0, 5)).isTrue();
         at(210);

@@ -36,7 +36,7 @@ class ZooKeeperCandidatesTest {
     }
 
     @Test
-    void whatElseLiesBesideThemIsNone() throws Exception {
+    void unrelatedZnodesAreNotCandidates() throws Exception {
         fixture.startInOrder("n1");
         for (String name : List.of("_c_1234-latch-0000000000", "junk", "~0")) {
             fixture.externalClient()

@@ -96,7 +96,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     }
 
     @Test
-    void aMasterThatMayNotWriteAnyMoreSaysSoAndLeadsAgainWhenItMay() throws Exception {
+    void aMasterThatLosesWriteAccessReportsItAndLeadsAgainWhenAccessReturns() throws Exception {
         TestNode n1 = startAsMaster("n1");
         ACL readable = new ACL(ZooDefs.Perms.READ | ZooDefs.Perms.ADMIN, ZooDefs.Ids.ANYONE_ID_UNSAFE);
         n1.handle().setACL(paths.lease(), Collections.singletonList(readable), -1);

@@ -66,7 +66,7 @@ class ZooKeeperMembershipTest {
 
     /** The watch reports the deletion of the node's record before the response arrives. */
     @Test
-    void whoLeavesWaitsOnlyUntilItsRecordIsGone() {
+    void aLeavingNodeWaitsOnlyUntilItsRecordIsGone() {
         for (int i = 1; i <= 3; i++) {
             TestNode node = start("n" + i, i);
             awaitJoined(node);
@@ -80,7 +80,7 @@ class ZooKeeperMembershipTest {
     }
 
     @Test
-    void othersSeeWhatANodeSaysOfItself() {
+    void otherNodesSeeANodesOwnRecord() {
         TestNode n1 = start("n1", 1);
         TestNode n2 = start("n2", 2);
         awaitJoined(n2);
@@ -177,7 +177,7 @@ class ZooKeeperMembershipTest {
     }
 
     @Test
-    void theLastMembersStandWhileZooKeeperIsAwayAndARestartForgetsNobody() throws Exception {
+    void theLastMemberListSurvivesAZooKeeperOutageAndRestart() throws Exception {
         TestNode n1 = start("n1", 1);
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
@@ -207,7 +207,7 @@ class ZooKeeperMembershipTest {
     }
 
     @Test
-    void nobodyIsForgottenWhenZooKeeperComesBackEmpty() throws Exception {
+    void noMemberIsDroppedWhenZooKeeperComesBackEmpty() throws Exception {
         TestNode n1 = start("n1", 1);
         TestNode n2 = start("n2", 2);
         awaitMembers(n1, "n1", "n2");
@@ -224,7 +224,7 @@ class ZooKeeperMembershipTest {
 
     /** The member list is then partial instead of empty, and so looks valid. */
     @Test
-    void whoFindsBackLaterThanOthersIsNotForgottenForIt() throws Exception {
+    void aNodeThatReconnectsLaterThanOthersIsNotDropped() throws Exception {
         int port = server.getPort();
         String twice = server.getConnectString() + "," + server.getConnectString();
         try (ZooKeeperProxy way = new ZooKeeperProxy(port, "")) {

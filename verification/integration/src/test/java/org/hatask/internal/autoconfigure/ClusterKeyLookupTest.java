@@ -68,8 +68,8 @@ class ClusterKeyLookupTest {
                 "ha.zookeeper.connect-string=127.0.0.1:2181,192.0.2.1:2181",
                 "ha.zookeeper.embedded.ensemble=n1@192.0.2.1,n2@192.0.2.2,n3@192.0.2.3"
             })
-    void nodesOnSeveralMachinesDoNotStartOpenAndSayWhatToSetAndHowToMakeIt(String zooKeeper, CapturedOutput output) {
-        assertEndsTheStart("--" + zooKeeper);
+    void nodesOnSeveralMachinesFailToStartWithoutAKeyAndExplainHowToCreateOne(String zooKeeper, CapturedOutput output) {
+        assertStartupFails("--" + zooKeeper);
 
         assertThat(output)
                 .contains(
@@ -84,25 +84,25 @@ class ClusterKeyLookupTest {
     }
 
     @Test
-    void onlyWhatIsMissingIsAskedFor(CapturedOutput output) {
-        assertEndsTheStart("--ha.zookeeper.connect-string=192.0.2.1:2181", "--" + TestNodes.KEY);
+    void onlyMissingSettingsAreReported(CapturedOutput output) {
+        assertStartupFails("--ha.zookeeper.connect-string=192.0.2.1:2181", "--" + TestNodes.KEY);
 
         assertThat(output).contains("ha.zookeeper.auth, or").doesNotContain("ha.security.key, or");
     }
 
     @Test
-    void aPasswordThatIsEmptyIsNone() {
-        assertEndsTheStart(
+    void anEmptyPasswordCountsAsMissing() {
+        assertStartupFails(
                 "--ha.zookeeper.connect-string=192.0.2.1:2181", "--ha.zookeeper.auth=desk:", "--" + TestNodes.KEY);
     }
 
     @Test
-    void aZooKeeperAtLocalhostIsNoExcuseForANodeThatOtherMachinesCall() {
-        assertEndsTheStart(
+    void aNodeThatOtherMachinesCallNeedsAKeyEvenWithALocalZooKeeper() {
+        assertStartupFails(
                 "--ha.zookeeper.connect-string=localhost:2181", "--ha.node.host=192.0.2.7", "--" + TestNodes.KEY);
     }
 
-    private void assertEndsTheStart(String... settings) {
+    private void assertStartupFails(String... settings) {
         assertThatThrownBy(() -> new SpringApplicationBuilder(Application.class)
                         .web(WebApplicationType.NONE)
                         .properties("ha.zookeeper.embedded.data-dir=" + directory)
@@ -111,7 +111,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
-    void theNodesOfAMachineShareAKeyThatNobodyElseCanRead() throws Exception {
+    void theNodesOfAMachineShareAKeyThatOtherUsersCannotRead() throws Exception {
         byte[] key = keyOfMachine(directory);
 
         assertThat(keyOfMachine(directory)).isEqualTo(key);
@@ -122,7 +122,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
-    void whoTakesTheDevelopmentServersPortWithDataOfHisOwnHasAnotherKey() {
+    void aDevelopmentServerWithAnotherDataDirectoryHasAnotherKey() {
         assertThat(keyOfMachine(directory.resolve("ours"))).isNotEqualTo(keyOfMachine(directory.resolve("his")));
     }
 
@@ -145,7 +145,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
-    void aKeyThatAStrangerHasLaidReadyIsNotTaken() throws Exception {
+    void aKeyFilePlantedByAnotherUserIsNotUsed() throws Exception {
         Path his = Files.writeString(directory.resolve("his"), "x");
         Path file = directory.resolve("cluster.key");
         Files.createSymbolicLink(file, his);

@@ -38,7 +38,7 @@ class ClusterKeySettingsTest {
     }
 
     @Test
-    void randomKeysAreTaken() {
+    void randomKeysAreAccepted() {
         Random random = new Random(4711);
         for (int i = 0; i < 10_000; i++) {
             byte[] key = new byte[32];
@@ -64,7 +64,7 @@ class ClusterKeySettingsTest {
                 "Übergroßes Geheimnis für unsere Rechner",
                 "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
             })
-    void textIsNoKeyHoweverLong(String text) {
+    void plainTextIsRejectedRegardlessOfLength(String text) {
         assertThat(SecretCheck.problem(base64(text))).isPresent();
     }
 
@@ -81,7 +81,7 @@ class ClusterKeySettingsTest {
                 "ProductionClusterKey12345678901234567890ABCD",
                 "my+cluster+key/2026/do+not+tell+anybody+at+all42"
             })
-    void wordsThatHappenToBeBase64AreNoKey(String text) {
+    void wordsThatHappenToBeBase64AreRejected(String text) {
         assertThat(SecretCheck.problem(text)).isPresent();
     }
 
@@ -115,7 +115,7 @@ class ClusterKeySettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"ha.security.key", "ha.security.accepted-keys[0]"})
-    void aBadKeyEndsTheStartWithWhatToDoAndIsNotShown(String property, CapturedOutput output) {
+    void anInvalidKeyFailsStartupWithARemedyAndIsNotShown(String property, CapturedOutput output) {
         String tooShort = random(31);
 
         assertThatThrownBy(() -> application("--" + property + "=" + tooShort)).isNotNull();
@@ -128,7 +128,7 @@ class ClusterKeySettingsTest {
     }
 
     @Test
-    void aBlankKeyIsAForgottenOneAndEndsTheStart(CapturedOutput output) {
+    void aBlankKeyFailsStartup(CapturedOutput output) {
         assertThatThrownBy(() -> application("--ha.security.key=${NO_SUCH_VARIABLE:}"))
                 .isNotNull();
 

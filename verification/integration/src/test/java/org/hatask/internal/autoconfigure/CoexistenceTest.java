@@ -162,7 +162,7 @@ class CoexistenceTest {
 
     /** With all interfaces ignored, the address comes from the host name or from the setting, and so varies between machines. */
     @Test
-    void aNodeHasTheAddressThatSpringCloudIsToldToTake() {
+    void aNodeUsesTheAddressConfiguredForSpringCloud() {
         InetUtilsProperties settings = new InetUtilsProperties();
         settings.setIgnoredInterfaces(List.of(".*"));
         settings.setDefaultIpAddress("10.9.8.7");
@@ -199,7 +199,7 @@ class CoexistenceTest {
     }
 
     @Test
-    void endpointsThatComeAlongAreClosedUnlessTheApplicationChooses() {
+    void endpointsOfTransitiveLibrariesAreDisabledByDefault() {
         assertThat(access(new MockEnvironment(), "refresh")).isEqualTo("none");
         assertThat(access(new MockEnvironment(), "circuitbreakers")).isEqualTo("read-only");
         assertThat(access(
@@ -242,7 +242,7 @@ class CoexistenceTest {
     }
 
     @Test
-    void aTestIsAClusterOfItsOwnUnlessItSaysOtherwise() {
+    void aTestRunsAsASingleNodeClusterByDefault() {
         assertThat(inTest("server.port", "-1").getProperty("ha.enabled")).isEqualTo("false");
         assertThat(inTest("ha.enabled", "true").getProperty("ha.enabled")).isEqualTo("true");
     }
@@ -256,7 +256,7 @@ class CoexistenceTest {
     }
 
     @Test
-    void librariesAreQuietUnlessTheApplicationWantsToHearThem() {
+    void librariesAreQuietUnlessTheApplicationSetsTheirLogLevel() {
         assertThat(logLevels(new MockEnvironment()))
                 .containsEntry("org.apache.curator", "ERROR")
                 .containsEntry(

@@ -100,14 +100,14 @@ class DatabaseCoordinationTest {
     }
 
     @Test
-    void withoutADataSourceTheStartEndsAndTellsWhatToSet() {
+    void withoutADataSourceStartupFailsAndNamesTheSetting() {
         bare.run(context -> assertThat(cure(context.getStartupFailure()))
                 .contains("spring.datasource.url")
                 .contains("ha.coordination.type"));
     }
 
     @Test
-    void tablesThatAreNotWhatTheyMustBeEndTheStartAndTellTheScript() {
+    void mismatchedTablesFailStartupAndNameTheScript() {
         DataSource odd = new DriverManagerDataSource("jdbc:h2:mem:odd;DB_CLOSE_DELAY=-1", "sa", "");
         new JdbcTemplate(odd).execute("CREATE TABLE IF NOT EXISTS ha_coordination (name INTEGER)");
         bare.withBean(DataSource.class, () -> odd)
@@ -127,7 +127,7 @@ class DatabaseCoordinationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"session-timeout=1s", "table=x; DROP TABLE y", "type=etcd"})
-    void whatMakesNoSenseEndsTheStart(String setting) {
+    void invalidSettingsFailStartup(String setting) {
         withDatabase
                 .withPropertyValues(TestNodes.KEY, "ha.coordination." + setting)
                 .run(context -> assertThat(context.getStartupFailure())
@@ -145,12 +145,12 @@ class DatabaseCoordinationTest {
         "jdbc:mariadb:loadbalance://db1/x, false, jdbc:mariadb:loadbalance://db1/x",
         "jdbc:oracle:thin:@db, false, jdbc:oracle:thin:@db"
     })
-    void aDatabaseIsOnThisMachineWhenNobodyElseCanReachIt(String url, boolean local, String shown) {
+    void aDatabaseIsLocalIfOtherMachinesCannotReachIt(String url, boolean local, String shown) {
         assertThat(DatabaseAddress.of(url)).isEqualTo(new DatabaseAddress(shown, local));
     }
 
     @Test
-    void whereADatabaseIsThatDoesNotAnswerYetIsKnownFromItsPool() {
+    void theLocationOfAnUnavailableDatabaseIsReadFromItsPool() {
         DataSource silent = new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/x;PASSWORD=secret");
 
         assertThat(DatabaseAddress.of(silent)).isEqualTo(new DatabaseAddress("jdbc:h2:tcp://127.0.0.1:1/x", true));

@@ -95,7 +95,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void withoutZooKeeperTheApplicationStartsAndSaysThatItIsNotReady() {
+    void withoutZooKeeperTheApplicationStartsAndReportsNotReady() {
         runner.withUserConfiguration(WithDesk.class).run(context -> {
             assertThat(context).hasNotFailed();
             AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
@@ -129,7 +129,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void switchedOffItIsAClusterOfItsOwn() {
+    void whenDisabledTheApplicationIsASingleNodeCluster() {
         runner.withConfiguration(AutoConfigurations.of(HaLoneNodeAutoConfiguration.class))
                 .withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")
@@ -164,7 +164,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void theBalanceOfATaskIsConfigurationsElseTheAnnotationsElseTheDefault() {
+    void theBalanceOfATaskComesFromConfigurationThenAnnotationThenDefault() {
         runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.dispatch.balance=least-active", "ha.tasks.[desk.any].balance=local-first")
                 .run(context -> {
@@ -177,7 +177,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void consistentHashWithoutAKeyEndsTheStartWithTheCure() {
+    void consistentHashWithoutAKeyFailsStartupWithARemedy() {
         runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.dispatch.balance=consistent-hash")
                 .run(context -> {
@@ -297,7 +297,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void twoTasksOfOneNameEndTheStart() {
+    void twoTasksWithTheSameNameFailStartup() {
         runner.withUserConfiguration(WithDesk.class, SameName.class).run(context -> {
             FailureAnalysis analysis = analyze(context.getStartupFailure());
             assertThat(analysis.getDescription())
@@ -322,7 +322,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void aBeanThatIsMadeTooEarlyToBeInterceptedEndsTheStart() {
+    void aBeanCreatedTooEarlyToBeInterceptedFailsStartup() {
         runner.withUserConfiguration(TooEarly.class).run(context -> {
             FailureAnalysis analysis = analyze(context.getStartupFailure());
             assertThat(analysis.getDescription()).contains("'desk'").contains("not intercepted");
@@ -371,7 +371,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void aTaskThatNoInterfaceOfItsProxyHasEndsTheStart() {
+    void aTaskMissingFromTheInterfacesOfItsProxyFailsStartup() {
         runner.withUserConfiguration(InterfaceProxy.class).run(context -> {
             FailureAnalysis analysis = analyze(context.getStartupFailure());
             assertThat(analysis.getDescription())
@@ -390,7 +390,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void aFinalClassEndsTheStartWithTheCure() {
+    void aFinalClassFailsStartupWithARemedy() {
         runner.withBean("finalDesk", FinalDesk.class, FinalDesk::new).run(context -> {
             FailureAnalysis analysis = analyze(context.getStartupFailure());
             assertThat(analysis.getDescription()).contains("'finalDesk'").contains("final");
@@ -459,7 +459,7 @@ class HaAutoConfigurationTest {
         "session, org.hatask.internal.autoconfigure.HaAutoConfigurationTest$OfTheSession",
         "thread, org.hatask.internal.autoconfigure.HaAutoConfigurationTest$OfTheThread"
     })
-    void aBeanWhoseStateBelongsToItsCallerEndsTheStartWithTheCure(String scope, Class<?> configuration) {
+    void aBeanWhoseStateBelongsToItsCallerFailsStartupWithARemedy(String scope, Class<?> configuration) {
         runner.withUserConfiguration(configuration).run(context -> {
             FailureAnalysis analysis = analyze(context.getStartupFailure());
             assertThat(analysis.getDescription()).contains("'cart'", "scope '" + scope + "'", Desk.class.getName());
@@ -472,7 +472,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void badSettingsEndTheStartWithThePropertyAndWhatItMustBe() {
+    void invalidSettingsFailStartupWithThePropertyAndItsValidValues() {
         assertRefused("ha.node.weight=0", "ha.node.weight is '0' but must be at least 1");
         assertRefused("ha.node.host=my_host", "ha.node.host is 'my_host' but must be a host name");
         assertRefused("ha.node.host=host:8080", "ha.node.host is 'host:8080' but must be a host name");
@@ -499,7 +499,7 @@ class HaAutoConfigurationTest {
         "ha.tasks.desk.any.retry.max-attempts=3, ha.tasks.\"[desk.any]\".retry.max-attempts",
         "ha.tasks[desk.any].rol=MASTER, 'with one of the settings role, timeout'"
     })
-    void aSettingOfATaskThatWouldHaveNoEffectEndsTheStartWithHowToWriteIt(String property, String cure) {
+    void anIneffectiveTaskSettingFailsStartupWithTheCorrectForm(String property, String cure) {
         runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues(property)
                 .run(context -> assertThat(analyze(context.getStartupFailure()).getAction())
@@ -513,7 +513,7 @@ class HaAutoConfigurationTest {
     }
 
     @Test
-    void aTaskCalledByWhatStartsTheApplicationIsRefusedAtOnce() {
+    void aTaskCalledByTheStartupThreadIsRefusedAtOnce() {
         runner.withUserConfiguration(WithDesk.class, Hasty.class).run(context -> assertThat(context.getStartupFailure())
                 .hasStackTraceContaining("the thread that starts the application called the task")
                 .hasStackTraceContaining("ApplicationRunner"));

@@ -53,7 +53,7 @@ class HaConsoleConfigurationTest {
     }
 
     @Test
-    void thePageKnowsWhereTheEndpointIsAndThatItTakesNoCommands() {
+    void thePageContainsTheEndpointPathAndTheReadOnlyFlag() {
         runner.withPropertyValues(
                         "management.endpoints.web.base-path=/ops", "management.endpoints.web.path-mapping.ha=cluster")
                 .run(context -> assertThat(html(context.getBean(ConsolePage.class)))
@@ -64,7 +64,7 @@ class HaConsoleConfigurationTest {
     }
 
     @Test
-    void commandsAreThereWhereTheEndpointTakesThem() {
+    void commandsAreOfferedIfTheEndpointAcceptsThem() {
         runner.withPropertyValues("management.endpoint.ha.access=UNRESTRICTED")
                 .run(context -> assertThat(html(context.getBean(ConsolePage.class)))
                         .contains("name=\"ha-commands\" content=\"true\""));
@@ -78,7 +78,7 @@ class HaConsoleConfigurationTest {
     }
 
     @Test
-    void anEndpointInThePlaceOfThePageEndsTheStartWithWhatToChange() {
+    void anEndpointAtThePathOfThePageFailsStartupWithARemedy() {
         runner.withPropertyValues("management.endpoints.web.base-path=/").run(context -> assertThat(context)
                 .getFailure()
                 .rootCause()

@@ -94,7 +94,7 @@ class HaFenceAutoConfigurationTest {
     }
 
     @Test
-    void whoDoesNotUseItGetsNoTable() {
+    void anUnusedFenceCreatesNoTable() {
         runner.run(context -> {
             assertThat(context.getBeanFactory().containsBeanDefinition("haFence"))
                     .isTrue();
@@ -106,7 +106,7 @@ class HaFenceAutoConfigurationTest {
     }
 
     @Test
-    void thereIsNoneWhereTheDatabaseIsMissingOrInDoubtOrSpringsJdbcIsNotThere() {
+    void thereIsNoFenceWithoutAUniqueDataSourceOrWithoutSpringJdbc() {
         ApplicationContextRunner bare =
                 new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(HaFenceAutoConfiguration.class));
         bare.run(context -> assertThat(context).hasNotFailed().doesNotHaveBean("haFence"));
@@ -118,7 +118,7 @@ class HaFenceAutoConfigurationTest {
     }
 
     @Test
-    void aNameThatIsNoTableEndsTheStart() {
+    void anInvalidTableNameFailsStartup() {
         runner.withPropertyValues("ha.fence.table=x; DROP TABLE trade")
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
@@ -127,7 +127,7 @@ class HaFenceAutoConfigurationTest {
     }
 
     @Test
-    void aTableThatIsNotWhatItMustBeEndsTheStartAndTellsTheRightOne() {
+    void aMismatchedTableFailsStartupAndShowsTheCorrectDefinition() {
         // The application's own scripts run before the fence checks its table.
         runner.withUserConfiguration(WithLedger.class)
                 .withPropertyValues(

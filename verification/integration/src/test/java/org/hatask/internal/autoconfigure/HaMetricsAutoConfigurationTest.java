@@ -133,7 +133,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void withoutMicrometerTasksGoOn() {
+    void tasksRunWithoutMicrometer() {
         runner.withClassLoader(new FilteredClassLoader(MeterRegistry.class)).run(context -> {
             assertThat(context).hasNotFailed().doesNotHaveBean(TaskObserver.class);
             failingCall(context.getBean(Desk.class));
@@ -149,7 +149,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void withARegistryCallsAndTheClusterAre() {
+    void withARegistryCallsAndTheClusterAreMeasured() {
         runner.withUserConfiguration(WithRegistry.class).run(context -> {
             MeterRegistry registry = context.getBean(MeterRegistry.class);
             failingCall(context.getBean(Desk.class));
@@ -171,7 +171,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void severalRegistriesGetTheSame() {
+    void severalRegistriesGetTheSameMeters() {
         runner.withUserConfiguration(WithTwoRegistries.class).run(context -> {
             failingCall(context.getBean(Desk.class));
 
@@ -213,7 +213,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void bucketsAreWhatTheApplicationWants() {
+    void theApplicationCanConfigureTheBuckets() {
         runner.withUserConfiguration(WithRegistry.class)
                 .withPropertyValues("management.metrics.distribution.slo.ha.task.calls=10ms,2s")
                 .run(context -> {
@@ -228,7 +228,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void anObserverOfTheApplicationTakesThePlaceOfOurs() {
+    void anObserverOfTheApplicationReplacesTheDefault() {
         runner.withUserConfiguration(WithRegistry.class, WithObserver.class).run(context -> {
             failingCall(context.getBean(Desk.class));
             assertThat(context).doesNotHaveBean(TaskTimers.class);
@@ -258,7 +258,7 @@ public class HaMetricsAutoConfigurationTest {
     }
 
     @Test
-    void aRefreshThatWouldHammerTheStoreEndsTheStart() {
+    void aTooShortRefreshIntervalFailsStartup() {
         runner.withPropertyValues("ha.metrics.durable-refresh=10ms").run(context -> assertThat(context)
                 .getFailure()
                 .rootCause()

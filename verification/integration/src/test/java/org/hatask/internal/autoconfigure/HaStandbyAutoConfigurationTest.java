@@ -132,7 +132,7 @@ class HaStandbyAutoConfigurationTest {
     }
 
     @Test
-    void onceTakenUpPlainMethodsReachTheBeanAndTheEndpointAndHealthShowIt() {
+    void afterPromotionPlainMethodsReachTheBeanAndTheEndpointAndHealthShowIt() {
         cold.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("management.endpoints.web.exposure.include=ha")
                 .run(context -> {
@@ -306,7 +306,7 @@ class HaStandbyAutoConfigurationTest {
     abstract static class Filter implements jakarta.servlet.Filter {}
 
     @Test
-    void whatCannotBeMarkedEndsTheStartWithACure() {
+    void unsupportedPrimaryOnlyBeansFailStartupWithARemedy() {
         Map<Class<?>, String> refused = Map.of(
                 Receiver.class, "[receive]",
                 Processor.class, "Spring infrastructure",

@@ -74,7 +74,7 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
-    void anApplicationThatSaysNothingHasNoStoreAndItsDatabaseIsLeftAlone() {
+    void byDefaultThereIsNoStoreAndTheDatabaseIsUntouched() {
         bare.withBean("ledger", DataSource.class, () -> new AbstractDataSource() {
                     @Override
                     public Connection getConnection() {
@@ -90,7 +90,7 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
-    void anApplicationWithoutSpringsJdbcDoesNotMissIt() {
+    void anApplicationStartsWithoutSpringJdbc() {
         bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(TaskStore.class));
     }
@@ -176,14 +176,14 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
-    void withoutADataSourceTheStartEndsAndTellsWhatToSet() {
+    void withoutADataSourceStartupFailsAndNamesTheSetting() {
         bare.withPropertyValues("ha.task-store.type=jdbc")
                 .run(context -> assertThat(analysis(context.getStartupFailure()).getAction())
                         .contains("spring.datasource.url"));
     }
 
     @Test
-    void withoutSpringsJdbcTheStartEndsAndTellsWhatToAdd() {
+    void withoutSpringJdbcStartupFailsAndNamesTheDependency() {
         bare.withPropertyValues("ha.task-store.type=jdbc")
                 .withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
                 .withBean(DataSource.class, JdbcDataSource::new)
@@ -192,7 +192,7 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
-    void tablesThatAreNotWhatTheyMustBeEndTheStartAndTellTheScript() {
+    void mismatchedTablesFailStartupAndNameTheScript() {
         // The application's own scripts run before the store checks its tables.
         withDatabase
                 .withPropertyValues(
@@ -203,7 +203,7 @@ class HaTaskStoreAutoConfigurationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"table=x; DROP TABLE y", "max-payload=1B", "max-payload=1GB", "statement-timeout=1ms"})
-    void whatMakesNoSenseEndsTheStart(String setting) {
+    void invalidSettingsFailStartup(String setting) {
         bare.withPropertyValues("ha.task-store.type=memory", "ha.task-store." + setting)
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()

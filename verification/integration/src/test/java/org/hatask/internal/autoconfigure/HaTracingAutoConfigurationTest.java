@@ -72,7 +72,7 @@ class HaTracingAutoConfigurationTest {
     }
 
     @Test
-    void withoutMicrometersObservationsTasksGoOn() {
+    void tasksRunWithoutMicrometerObservation() {
         unobserved
                 .withClassLoader(new FilteredClassLoader(ObservationRegistry.class))
                 .run(context -> {
@@ -87,7 +87,7 @@ class HaTracingAutoConfigurationTest {
     }
 
     @Test
-    void whereOnlyMetersWouldBeMadeOfObservationsNoneIs() {
+    void noObservationIsCreatedIfOnlyMeterHandlersExist() {
         runner.run(context -> {
             assertThat(context).hasSingleBean(MeterObservationHandler.class);
             assertThat(observedCall(context)).isSameAs(TaskObserver.CallObserver.NONE);
@@ -113,7 +113,7 @@ class HaTracingAutoConfigurationTest {
     }
 
     @Test
-    void aHandlerThatACustomizerAddsIsHeardOf() {
+    void aHandlerAddedByACustomizerIsDetected() {
         runner.withUserConfiguration(WithCustomizer.class).run(context -> {
             call(context);
 
@@ -134,7 +134,7 @@ class HaTracingAutoConfigurationTest {
     }
 
     @Test
-    void anObserverOfTheApplicationStandsBesideTheTraces() {
+    void anObserverOfTheApplicationCoexistsWithTracing() {
         runner.withBean(Handler.class, Handler::new)
                 .withBean(RecordingObserver.class, RecordingObserver::new)
                 .run(context -> {

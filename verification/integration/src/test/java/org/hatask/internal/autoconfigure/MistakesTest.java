@@ -108,14 +108,14 @@ class MistakesTest {
     @ParameterizedTest
     @MethodSource("wrongValues")
     void aWrongValue(String setting, CapturedOutput output) {
-        assertEndsTheStart(output, setting.substring(0, setting.indexOf('=')).replaceAll("\\[.*", ""), setting);
+        assertStartupFails(output, setting.substring(0, setting.indexOf('=')).replaceAll("\\[.*", ""), setting);
     }
 
     /** Spring Boot binds these values to false, but its conditions treat them as true. */
     @ParameterizedTest
     @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
-    void aSwitchThatWouldBeOnAndOffAtOnce(String setting, CapturedOutput output) {
-        assertEndsTheStart(output, "Set it to true or false", setting);
+    void ambiguousBooleanValuesFailStartup(String setting, CapturedOutput output) {
+        assertStartupFails(output, "Set it to true or false", setting);
     }
 
     static List<String> misspelt() throws IOException {
@@ -127,7 +127,7 @@ class MistakesTest {
     @ParameterizedTest
     @MethodSource("misspelt")
     void aMisspeltName(String name, CapturedOutput output) {
-        assertEndsTheStart(output, "The property " + name + " has no effect", name + "=1");
+        assertStartupFails(output, "The property " + name + " has no effect", name + "=1");
     }
 
     @ParameterizedTest
@@ -139,11 +139,11 @@ class MistakesTest {
                 "ha.link.max-waiting=1MB,ha.link.max-message-size=2MB",
                 "ha.durable.poll-interval=20s,ha.durable.lease=15s"
             })
-    void whatDoesNotGoTogether(String settings, CapturedOutput output) {
-        assertEndsTheStart(output, settings.substring(0, settings.indexOf('=')), settings.split(","));
+    void conflictingSettingsFailStartup(String settings, CapturedOutput output) {
+        assertStartupFails(output, settings.substring(0, settings.indexOf('=')), settings.split(","));
     }
 
-    private static void assertEndsTheStart(CapturedOutput output, String named, String... settings) {
+    private static void assertStartupFails(CapturedOutput output, String named, String... settings) {
         assertThatThrownBy(() -> new SpringApplicationBuilder(Settings.class)
                         .web(WebApplicationType.NONE)
                         .bannerMode(Banner.Mode.OFF)

@@ -275,7 +275,7 @@ class ConsoleTest {
     }
 
     @Test
-    void aHealthyClusterIsOneLineAndItsNodesTasksAndMasters() throws Exception {
+    void aHealthyClusterShowsOneStatusLineAndItsNodesTasksAndMasters() throws Exception {
         nodes.awaitAgreement();
         int before = browser.errors().size();
         open("n1");
@@ -305,7 +305,7 @@ class ConsoleTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"n2", "n3"})
-    void whatOthersWroteIsShownAsTextAndNeverAsMarkup(String node) {
+    void untrustedContentIsShownAsTextAndNeverAsMarkup(String node) {
         open(node);
         browser.awaitTrue("document.getElementById('durable-body').innerText.includes('<b>at all</b>')");
 
@@ -357,7 +357,7 @@ class ConsoleTest {
     }
 
     @Test
-    void durableTasksThatWaitAsSomebodyHasPausedThemAreShownAndResumed() throws Exception {
+    void pausedDurableTasksAreShownAndResumed() throws Exception {
         TaskManager manager = nodes.bean("n1", TaskManager.class);
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         manager.pause("desk.confirm");
@@ -376,7 +376,7 @@ class ConsoleTest {
     }
 
     @Test
-    void whoLeadsWhichGroupIsSeenAtAGlanceWithAFewOfThemAndWithHundreds() throws Exception {
+    void groupMastersAreShownClearlyForFewAndForHundredsOfGroups() throws Exception {
         awaitLeaders();
         open("n2");
         for (String node : List.of("n1", "n2", "n3")) {
@@ -509,7 +509,7 @@ class ConsoleTest {
 
     @Test
     @Order(Order.DEFAULT + 1) // Runs last, because sessions may expire and masters may change afterwards.
-    void noMasterIsShownWithSinceWhenAndWhoWasIt() throws Exception {
+    void aMissingMasterIsShownWithTheTimeAndThePreviousMaster() throws Exception {
         String master = nodes.masterId();
         open(master);
         awaitLevel("OK");
@@ -544,7 +544,7 @@ class ConsoleTest {
     }
 
     @Test
-    void dataIsSaidToBeOldWhenTheNodeDoesNotAnswer() throws Exception {
+    void dataIsMarkedStaleWhenTheNodeDoesNotAnswer() throws Exception {
         nodes.start("leaving");
         nodes.awaitAgreement();
         open("leaving");
@@ -595,7 +595,7 @@ class ConsoleTest {
     @Proof
     @ParameterizedTest
     @CsvSource({"SERVLETS, /app", "REACTIVE, ''"})
-    void aNodeWithAContextPathShowsItBelow(Stack stack, String servletPath) {
+    void aNodeWithAContextPathServesThePageUnderThatPath(Stack stack, String servletPath) {
         stack.start(stack.open, "below", stack.contextPath, "spring.mvc.servlet.path=" + servletPath);
         try {
             browser.open("http://127.0.0.1:" + nodes.port("below") + "/desk/eu-1" + servletPath + "/ha");
@@ -656,7 +656,7 @@ class ConsoleTest {
     /** Sends the non-JSON requests that another site can trigger in a browser without a CORS preflight. */
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n3"})
-    void aForgedFormCommandsNothing(String node) throws Exception {
+    void aForgedFormExecutesNoCommand(String node) throws Exception {
         String forged = "http://127.0.0.1:" + nodes.port(node) + "/actuator/ha?action=drain&node=n2";
         for (String type :
                 List.of("text/plain", "application/x-www-form-urlencoded", "multipart/form-data; boundary=x")) {

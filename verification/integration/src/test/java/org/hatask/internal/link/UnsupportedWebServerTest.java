@@ -55,7 +55,7 @@ class UnsupportedWebServerTest {
 
     @ParameterizedTest
     @CsvSource({"servlet, TomcatWebServer has no WebSocket support", "reactive, WebFlux runs on TomcatWebServer"})
-    void theNodeSaysOnceThatItOnlyCallsAndWhy(String type, String reason, CapturedOutput output) throws Exception {
+    void theNodeLogsOnceThatItOnlyCallsTasksAndWhy(String type, String reason, CapturedOutput output) throws Exception {
         nodes.start(
                 type,
                 "spring.main.web-application-type=" + type,

@@ -169,7 +169,7 @@ class MetricsTest {
     }
 
     @Test
-    void eachNodeShowsWhatItLeadsOfAGroup() {
+    void eachNodeShowsItsOwnedPartitionsOfAGroup() {
         await().untilAsserted(() -> {
             assertThat(scrape("n1").sum("ha_group_partitions", "group=accounts"))
                     .isEqualTo(4);
@@ -245,7 +245,7 @@ class MetricsTest {
     }
 
     @Test
-    void anUnknownOutcomeIsToldFromAFailure() {
+    void anUnknownOutcomeIsDistinguishedFromAFailure() {
         // Establish the link first, so that connecting does not count against the task's timeout.
         desk("n1").quote("x");
         String[] unknown = {"task=desk.late", "outcome=unknown"};
@@ -265,7 +265,7 @@ class MetricsTest {
     }
 
     @Test
-    void whatIsInHandAndWhatIsRefusedIsShown() throws Exception {
+    void activeAndRefusedCallsAreShown() throws Exception {
         Desk.closed = new CountDownLatch(1);
         Desk.entered.drainPermits();
         Scrape before = scrape("n1");
@@ -353,7 +353,7 @@ class MetricsTest {
     }
 
     @Test
-    void dashboardAndAlertsAskForWhatThereIs() throws Exception {
+    void dashboardAndAlertsQueryOnlyExistingMetrics() throws Exception {
         provokeEverything();
 
         List<String> expressions = new ArrayList<>(Documented.alertExpressions());
@@ -408,8 +408,8 @@ class MetricsTest {
         }
         // With three attempts on two nodes, one of the retries runs on the calling node.
         desk("n1").flaky("x");
-        anUnknownOutcomeIsToldFromAFailure();
-        whatIsInHandAndWhatIsRefusedIsShown();
+        anUnknownOutcomeIsDistinguishedFromAFailure();
+        activeAndRefusedCallsAreShown();
         await().untilAsserted(() -> assertThat(meters())
                 .contains("ha.task.reexecutions", "ha.task.refusals", "ha.task.retries", "ha.link.round.trip"));
         provoked = true;

@@ -257,7 +257,7 @@ class ColdStandbyTest {
     private static final Class<?>[] TRADING = {Desk.class, Feed.class, Book.class, Shop.class};
 
     @Test
-    void onStandbyNothingMarkedIsMadeAndCallsSaySo() {
+    void onStandbyNoMarkedBeanIsCreatedAndCallsFail() {
         ColdStandby standby = start(TRADING);
 
         assertThat(LOG).isEmpty();
@@ -272,7 +272,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void aPromotionMakesThemInTheOrderOfTheirDependenciesAndStartsThemByPhase() throws Exception {
+    void aPromotionCreatesBeansInDependencyOrderAndStartsThemByPhase() throws Exception {
         ColdStandby standby = start(TRADING);
 
         standby.onPromoted(1);
@@ -295,7 +295,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void aDemotionStopsThemByFallingPhaseAndDestroysThemTheOtherWayRound() throws Exception {
+    void aDemotionStopsBeansByDescendingPhaseAndDestroysThemInReverseOrder() throws Exception {
         ColdStandby standby = start(TRADING);
         standby.onPromoted(1);
         LOG.clear();
@@ -368,7 +368,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void theWrongOrderDoesNoHarm() throws Exception {
+    void repeatedPromotionsAndDemotionsAreHarmless() throws Exception {
         ColdStandby standby = start(TRADING);
 
         standby.onDemoted(1);
@@ -383,7 +383,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void theEndOfTheApplicationStopsThemInOrder() throws Exception {
+    void shutdownStopsTheMarkedBeansInOrder() throws Exception {
         ColdStandby standby = start(TRADING);
         standby.onPromoted(1);
         LOG.clear();
@@ -394,7 +394,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void theEndOfTheApplicationEndsAPromotionThatIsUnderWay() throws Exception {
+    void shutdownAbortsAPromotionInProgress() throws Exception {
         ColdStandby standby = start(TRADING);
         Book.constructing = new CountDownLatch(1);
         CompletableFuture<Throwable> promotion =
@@ -411,7 +411,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void aPromotionOnlySeesAnotherThreadsCallsForBeansThatAreMade() throws Exception {
+    void duringAPromotionOtherThreadsCannotCallBeansThatAreNotYetCreated() throws Exception {
         ColdStandby standby = start(TRADING);
         Book.constructing = new CountDownLatch(1);
         CompletableFuture<Void> promotion = CompletableFuture.runAsync(() -> {
@@ -466,7 +466,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void whatALibraryBringsCanBeMarkedOnItsBeanMethod() throws Exception {
+    void aLibraryBeanCanBeMarkedOnItsBeanMethod() throws Exception {
         ColdStandby standby = start(Pool.class);
         ThreadPoolTaskExecutor pool = context.getBean(ThreadPoolTaskExecutor.class);
         assertThat(catchThrowable(() -> pool.execute(() -> {}))).isInstanceOf(StandbyException.class);
@@ -514,7 +514,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void aCircleThatIsOpenedByLazyStaysOpenInTheNextPromotion() throws Exception {
+    void aDependencyCycleBrokenByLazyAlsoWorksInTheNextPromotion() throws Exception {
         ColdStandby standby = start(Chicken.class, Egg.class);
         for (int epoch = 1; epoch <= 2; epoch++) {
             standby.onPromoted(epoch);
@@ -584,7 +584,7 @@ class ColdStandbyTest {
 
     @ParameterizedTest
     @ValueSource(classes = {Object.class, Advice.class})
-    void schedulesBeginWhenAllBeansStandAndEndAtDemotion(Class<?> advice) throws Exception {
+    void schedulesStartWhenAllBeansAreReadyAndStopAtDemotion(Class<?> advice) throws Exception {
         ColdStandby standby = start(advice, Ticker.class, Feed.class, Book.class, Scheduling.class);
         ThreadPoolTaskScheduler scheduler = context.getBean(ThreadPoolTaskScheduler.class);
         assertThat(scheduler.getScheduledThreadPoolExecutor().getQueue()).isEmpty();
@@ -644,7 +644,7 @@ class ColdStandbyTest {
     }
 
     @Test
-    void listenersHearNothingOnStandbyAndEverythingOnceOnThePrimary() throws Exception {
+    void listenersReceiveNoEventsOnStandbyAndEachEventOnceOnThePrimary() throws Exception {
         ColdStandby standby = start(Ear.class, OldEar.class);
         context.publishEvent("one");
         assertThat(LOG).isEmpty();

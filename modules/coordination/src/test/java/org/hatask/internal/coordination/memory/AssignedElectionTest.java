@@ -58,7 +58,7 @@ class AssignedElectionTest {
     }
 
     @Test
-    void theFirstNodeAppointsItselfAndNobodyTakesOverWhenItDies() {
+    void theFirstNodeAppointsItselfAndNoNodeTakesOverWhenItDies() {
         startBoth();
 
         n1.close();
@@ -119,7 +119,7 @@ class AssignedElectionTest {
     }
 
     @Test
-    void aDemotionLeavesNobodyUntilAPromotion() {
+    void aDemotionLeavesNoMasterUntilAPromotion() {
         startBoth();
 
         OperatorAction demotion = n2.submit(CommandKind.DEMOTE, "n1");
@@ -167,7 +167,7 @@ class AssignedElectionTest {
     }
 
     @Test
-    void theAppointedMasterCannotBeDrainedSinceNobodyWouldReplaceIt() {
+    void theAppointedMasterCannotBeDrainedBecauseNoNodeWouldReplaceIt() {
         startBoth();
 
         assertThat(n2.submit(CommandKind.DRAIN, "n1"))

@@ -296,7 +296,7 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void outsideOfATransactionNobodyPasses() {
+    void theFenceCannotBePassedOutsideATransaction() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> fence.pass("desk", 1))
                 .withMessageContaining("outside of a transaction")
@@ -321,7 +321,7 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void aRowThatSomebodyDeletedIsMadeAnew() {
+    void aDeletedRowIsRecreated() {
         write(fence, 5);
         jdbc.update("DELETE FROM ha_fence");
         write(fence, 1);

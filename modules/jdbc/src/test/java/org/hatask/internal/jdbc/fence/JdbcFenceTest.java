@@ -54,7 +54,7 @@ class JdbcFenceTest {
     }
 
     @Test
-    void aNamedFenceRefusesNobodyForTheEpochOfAnotherPartition() throws Exception {
+    void aNamedFenceIgnoresTheEpochOfAnotherPartition() throws Exception {
         for (Context master : List.of(
                 new Context(OptionalLong.of(1_000_002), true, "accounts/17"),
                 new Context(OptionalLong.of(1_000_001), true, "accounts/18"),
@@ -99,7 +99,7 @@ class JdbcFenceTest {
     }
 
     @Test
-    void inAClusterNobodyPassesOutsideOfATask() {
+    void inAClusterTheFenceCannotBePassedOutsideATask() {
         assertThatIllegalStateException()
                 .isThrownBy(() -> transaction.execute(status -> fence.pass()))
                 .withMessageContaining("does not execute a task");
@@ -123,7 +123,7 @@ class JdbcFenceTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void invalidArgumentsAreRefused() {
         assertThatIllegalArgumentException().isThrownBy(() -> fence.pass("desk", -1));
         assertThatIllegalArgumentException().isThrownBy(() -> fence.pass(" ", 1));
         assertThatIllegalArgumentException().isThrownBy(() -> fence.pass("x".repeat(101), 1));

@@ -456,7 +456,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void aDataSourceThatHandsOutTheTransactionsConnectionIsLookedThrough() {
+    void aTransactionAwareDataSourceIsUnwrapped() {
         JdbcTaskStore store = open(new TransactionAwareDataSourceProxy(pool), settings());
         TaskRecord task = task("mail").build(store);
         transaction.executeWithoutResult(status -> {

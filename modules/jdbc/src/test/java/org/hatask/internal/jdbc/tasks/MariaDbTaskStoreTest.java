@@ -96,7 +96,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                 "useAffectedRows=true",
                 "disablePipeline=true"
             })
-    void everyChangeCountsForItselfWhateverTheDriverTells(String parameters) {
+    void everyChangeIsCountedSeparatelyRegardlessOfTheDriversUpdateCounts(String parameters) {
         try (HikariDataSource other = newPool(server.dataSource(parameters))) {
             JdbcTaskStore store = open(other, settings());
             List<TaskRecord> kept = store.submit(IntStream.range(0, 4)

@@ -21,18 +21,18 @@ class SealedRecordsTest {
     private final SealedRecords records = new SealedRecords(List.of(NEW), "/ha/shop");
 
     @Test
-    void whoHasTheKeyReadsWhatWasWritten() {
+    void theKeyDecryptsTheWrittenRecord() {
         assertThat(records.read("t1", records.write(TASK), 7)).contains(TASK.withVersion(7));
     }
 
     @Test
-    void whoOnlyReadsTheStoreLearnsNothingOfTheTask() {
+    void readAccessToTheStoreRevealsNothingOfTheTask() {
         assertThat(new String(records.write(TASK), StandardCharsets.ISO_8859_1)).doesNotContain("secret", "mail");
         assertThat(records.write(TASK)).isNotEqualTo(records.write(TASK));
     }
 
     @Test
-    void whoOnlyWritesToTheStoreOrdersNoTask() {
+    void writeAccessToTheStoreCannotSubmitATask() {
         byte[] sealed = records.write(TASK);
 
         assertThat(records.read("t1", TaskJson.write(TASK), 1)).isEmpty();

@@ -15,7 +15,7 @@ class StoreLimitsTest {
     private static final Path DOCS = Documentation.ROOT.resolve("docs");
 
     @Test
-    void thePagesTellTheLimitsThatHoldWithoutMore() throws Exception {
+    void theDocumentationStatesTheDefaultLimits() throws Exception {
         StoreLimits limits = StoreLimits.DEFAULT;
         int kib = limits.recordBytes() / 1024;
         assertThat(limits).isEqualTo(new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(5)));

@@ -85,7 +85,7 @@ class ZooKeeperTaskStoreTest {
     // Workers
 
     @Test
-    void whatIsPausedIsNotTakenByANodeThatHasNotHeardOfIt() throws Exception {
+    void aPausedTaskIsNotClaimedByANodeWithAStaleCache() throws Exception {
         TaskStore store = node();
         TaskStore late = node();
         late.register(W1.worker(), LEASE);
@@ -115,7 +115,7 @@ class ZooKeeperTaskStoreTest {
 
     /** Each worker claims its preferred tasks at once, and is later notified of those for which the other worker has no slot. */
     @Test
-    void whatOneNodeDoesNotTakeAnotherDoesInAMoment() {
+    void tasksThatOneNodeDoesNotClaimAreSoonClaimedByAnother() {
         TaskStore idle = node();
         node().register(W2.worker(), LEASE);
         idle.register(W1.worker(), LEASE);
@@ -136,7 +136,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void whatIsTakenInAnAnswerThatGetsLostIsFoundWithItsWorker() throws Exception {
+    void aTaskClaimedInALostResponseIsFoundByItsWorker() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         store.register(W1.worker(), LEASE);
@@ -289,7 +289,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void whatHappensWhileTheConnectionIsLostIsSeenAfterwards() throws Exception {
+    void changesDuringAConnectionLossAreSeenAfterwards() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = fixture.store(client, TaskStoreFixture.LONG_TIMEOUT_LIMITS);
         TaskStore other = node();
@@ -329,7 +329,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void aStoreWithoutZooKeeperSaysSoWithinItsPatience() throws Exception {
+    void aStoreWithoutZooKeeperFailsWithinItsTimeout() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = fixture.store(client, shortTimeoutLimits());
         TaskRecord known = awaitSubmitted(store);
@@ -351,7 +351,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void aSubmissionOfWhichNobodyKnowsSaysSoAndCanBeLookedUp() throws Exception {
+    void aSubmissionWithAnUnknownOutcomeReportsThatAndCanBeLookedUp() throws Exception {
         CuratorFramework client = lossyClient();
         TaskStore store = fixture.store(client, shortTimeoutLimits());
         awaitSubmitted(store);
@@ -381,7 +381,7 @@ class ZooKeeperTaskStoreTest {
 
     @Test
     @Timeout(60)
-    void whatSomebodyDeletesIsMadeAnew() throws Exception {
+    void deletedZnodesAreRecreated() throws Exception {
         TaskStore store = node();
         submit(store, "mail", "k");
         for (int i = 0; i < 10; i++) {
@@ -513,7 +513,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void aTaskThatJustFitsCanAlsoEndWithAllThatItSaidOfItself() {
+    void aTaskThatJustFitsCanAlsoCompleteWithAllItsReportedData() {
         TaskStore store = node();
         TaskRecord largest = null;
         for (int length = 7000; ; length++) {
@@ -556,7 +556,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void ofALargeSubmissionThatIsRefusedHalfwayNobodySaysThatNothingIsKept() throws Exception {
+    void aLargeSubmissionRefusedHalfwayIsNotReportedAsNotStored() throws Exception {
         TaskStore store = node();
         TaskRecord broken = submit(store, "mail", "k");
         fixture.externalClient().setData().forPath(LAYOUT.task(broken.id()), new byte[0]);
@@ -632,7 +632,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void whoSubmitsTooManyIsToldToChooseAnotherStore() {
+    void tooManyTasksAreRefusedWithAdviceToUseAnotherStore() {
         StoreLimits limits = new StoreLimits(8 * 1024, 1_000, 10, 1, 5, TaskStoreFixture.TIMEOUT);
         TaskStore store = fixture.store(fixture.server().getPort(), limits);
         assertThatExceptionOfType(TaskStoreException.class)
@@ -647,7 +647,7 @@ class ZooKeeperTaskStoreTest {
     }
 
     @Test
-    void whoeverSubmitsATaskThatIsTooLargeIsToldToChooseAnotherStore() {
+    void anOversizedTaskIsRefusedWithAdviceToUseAnotherStore() {
         TaskStore store = node();
         TaskRecord small = task(store, "mail", null);
         TaskRecord large = TaskRecord.submitted(
