@@ -277,7 +277,7 @@ class DrainTest {
 
         CompletableFuture<?> worker = stopping(cluster, "n1");
         ClusterState state = cluster.node("n2").bean(ClusterState.class);
-        await().until(() -> !state.view().canAnotherNodeLead());
+        await().until(() -> !state.view().canAnotherNodeBecomeMaster());
         CompletableFuture<?> master = stopping(cluster, "n2");
 
         assertFinishes(call, "n1 n2");

@@ -104,8 +104,8 @@ public record ClusterView(
     }
 
     /** Returns whether another member could become master. */
-    public boolean canAnotherNodeLead() {
-        return members.stream().anyMatch(node -> node.mayLead() && !node.isSameProcessAs(self));
+    public boolean canAnotherNodeBecomeMaster() {
+        return members.stream().anyMatch(node -> node.mayBecomeMaster() && !node.isSameProcessAs(self));
     }
 
     /** Returns whether this node is a member. */

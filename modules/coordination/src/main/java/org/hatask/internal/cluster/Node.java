@@ -108,7 +108,7 @@ public record Node(
     }
 
     /** Returns whether this node may become master now. */
-    public boolean mayLead() {
+    public boolean mayBecomeMaster() {
         return masterEligible && canReceiveTasks();
     }
 

@@ -59,10 +59,10 @@ final class AssignedCandidacy implements Candidacy {
         OperatorCommands.Appointment appointment = commands.appointment();
         Optional<String> idConflict = Eligibility.findIdConflict(view);
         if (appointment == null) {
-            if (candidate && view.isJoined() && self.mayLead()) {
+            if (candidate && view.isJoined() && self.mayBecomeMaster()) {
                 appointSelf(commands, self);
             }
-        } else if (!appointment.appoints(self) || !self.mayLead() || idConflict.isPresent()) {
+        } else if (!appointment.appoints(self) || !self.mayBecomeMaster() || idConflict.isPresent()) {
             return new StepDown(idConflict.orElseGet(() -> handOverCause(appointment, commands, self)));
         } else if (candidate
                 && commands.version() != staleVersion

@@ -116,7 +116,7 @@ record CommandRules(boolean operatorChoosesMaster) {
 
     private static boolean isOnlyPossibleMaster(String nodeId, ClusterView view) {
         return view.members().stream()
-                .noneMatch(node -> node.mayLead() && !node.id().equals(nodeId));
+                .noneMatch(node -> node.mayBecomeMaster() && !node.id().equals(nodeId));
     }
 
     private static String notAMember(String nodeId, ClusterView view) {

@@ -87,7 +87,7 @@ public final class ContentsWatcher {
         private final boolean children;
         private final Runnable onLoaded;
         private final Runnable onChanged;
-        private boolean complete;
+        private boolean loadAnnounced;
 
         PathView(String path, boolean children, Runnable onLoaded, Runnable onChanged) {
             this.path = path;
@@ -103,8 +103,8 @@ public final class ContentsWatcher {
         }
 
         private void onUpdate(Set<String> differences) {
-            if (loaded && !complete) {
-                complete = true;
+            if (loaded && !loadAnnounced) {
+                loadAnnounced = true;
                 loop.execute(onLoaded);
             } else if (differences.stream().anyMatch(this::contains)) {
                 loop.execute(onChanged);
@@ -117,12 +117,12 @@ public final class ContentsWatcher {
 
         @Override
         public Optional<StoreRecord> get(String requestedPath) {
-            return Optional.ofNullable(complete && contains(requestedPath) ? contents.get(requestedPath) : null);
+            return Optional.ofNullable(loadAnnounced && contains(requestedPath) ? contents.get(requestedPath) : null);
         }
 
         @Override
         public List<StoreRecord> all() {
-            return !complete
+            return !loadAnnounced
                     ? List.of()
                     : children ? contents.below(path) : get(path).stream().toList();
         }

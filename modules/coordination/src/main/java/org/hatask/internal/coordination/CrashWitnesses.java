@@ -43,13 +43,13 @@ public final class CrashWitnesses {
     private final Map<String, EphemeralRecord> records = new HashMap<>();
 
     /** The incarnations that refused this node's last connection. */
-    private final Set<String> refusing = new HashSet<>();
+    private final Set<String> refusingIncarnations = new HashSet<>();
 
     /** When the answer of each incarnation with enough unanswered witnesses is due, in nanoseconds. */
     private final Map<String, Long> answerDue = new HashMap<>();
 
     /** The incarnations whose death is reported or being confirmed. */
-    private final Set<String> reported = new HashSet<>();
+    private final Set<String> reportedIncarnations = new HashSet<>();
 
     /**
      * Creates the detector, which starts to read the records when this node has joined.
@@ -71,14 +71,14 @@ public final class CrashWitnesses {
         loop.execute(() -> {
             if (!refused) {
                 withdraw(member.incarnation());
-            } else if (refusing.add(member.incarnation())) {
+            } else if (refusingIncarnations.add(member.incarnation())) {
                 record(member.incarnation()).setDesired(new byte[0]);
             }
         });
     }
 
     private void withdraw(String incarnation) {
-        if (refusing.remove(incarnation)) {
+        if (refusingIncarnations.remove(incarnation)) {
             record(incarnation).setDesired(null);
         }
     }
@@ -112,7 +112,9 @@ public final class CrashWitnesses {
 
     private void removeObsoleteRecords() {
         Set<String> members = members();
-        List.copyOf(refusing).stream().filter(each -> !members.contains(each)).forEach(this::withdraw);
+        List.copyOf(refusingIncarnations).stream()
+                .filter(each -> !members.contains(each))
+                .forEach(this::withdraw);
         records.entrySet()
                 .removeIf(each ->
                         !members.contains(each.getKey()) && each.getValue().isAbsent());
@@ -133,16 +135,16 @@ public final class CrashWitnesses {
         StoreSession session = store.session();
         if (session == null) {
             answerDue.clear(); // An answer could not arrive.
-            reported.clear();
+            reportedIncarnations.clear();
             return;
         }
         answerDue.keySet().retainAll(witnesses.keySet());
-        reported.retainAll(witnesses.keySet());
+        reportedIncarnations.retainAll(witnesses.keySet());
         for (String member : witnesses.keySet()) {
             Long due = answerDue.putIfAbsent(member, now + answerTime().toNanos());
             if (due == null) {
                 loop.schedule(answerTime(), this::evaluate);
-            } else if (now - due >= 0 && reported.add(member)) {
+            } else if (now - due >= 0 && reportedIncarnations.add(member)) {
                 confirm(session, member);
             }
         }
@@ -156,10 +158,10 @@ public final class CrashWitnesses {
     private void confirm(StoreSession session, String member) {
         List<String> known = answeredWitnesses(member);
         loop.onResponse(session.read(List.of(path(member, member))), read -> {
-            if (!read.isDone() || !known.equals(parseAnswer(read.entry(0)))) {
-                reported.remove(member);
+            if (!read.isDone() || !known.equals(parseAnswer(read.recordAt(0)))) {
+                reportedIncarnations.remove(member);
                 loop.schedule(ANSWER_TIME, this::evaluate);
-            } else if (reported.contains(member)) {
+            } else if (reportedIncarnations.contains(member)) {
                 onDead.accept(member);
             }
         });

@@ -213,8 +213,8 @@ final class DeadMasterRemover {
     }
 
     private List<StoreWrite> removal(Master master, StoreResponse masterRecords) {
-        StoreRecord record = masterRecords.entry(0);
-        StoreRecord lease = masterRecords.entry(1);
+        StoreRecord record = masterRecords.recordAt(0);
+        StoreRecord lease = masterRecords.recordAt(1);
         if (record == null || lease == null || !belongsTo(record, master)) {
             return List.of(); // Another node has already removed the master.
         }
@@ -226,7 +226,7 @@ final class DeadMasterRemover {
                 .map(RecordCodec.LeaseRecord::candidate)
                 .filter(paths::isCandidate)
                 .ifPresent(candidate -> writes.add(StoreWrite.delete(candidate, StoreWrite.ANY_VERSION)));
-        StoreRecord member = masterRecords.entry(2);
+        StoreRecord member = masterRecords.recordAt(2);
         if (member != null && RecordCodec.isMemberRecordOf(member, master.incarnation())) {
             writes.add(StoreWrite.delete(member.path(), member.version()));
         }

@@ -45,12 +45,13 @@ record Eligibility(EligibilityStatus status, String cause) {
         }
         if (self.state() == NodeState.DRAINING) {
             // If all nodes stop at once, their running tasks still need a master. This ends when the node resigns.
-            boolean lastResort =
-                    self.withState(NodeState.UP).mayLead() && view.isJoined() && !view.canAnotherNodeLead();
+            boolean lastResort = self.withState(NodeState.UP).mayBecomeMaster()
+                    && view.isJoined()
+                    && !view.canAnotherNodeBecomeMaster();
             return new Eligibility(
                     lastResort ? EligibilityStatus.ELECTABLE : EligibilityStatus.BARRED, "shutdown of " + self.id());
         }
-        if (!self.mayLead()) {
+        if (!self.mayBecomeMaster()) {
             return new Eligibility(EligibilityStatus.BARRED, self.id() + " is " + self.state());
         }
         if (!view.isJoined()) {
@@ -58,7 +59,7 @@ record Eligibility(EligibilityStatus status, String cause) {
                     .map(cause -> new Eligibility(EligibilityStatus.BARRED, cause))
                     .orElseGet(() -> new Eligibility(EligibilityStatus.NOT_A_MEMBER, ""));
         }
-        boolean anotherCanLead = view.canAnotherNodeLead();
+        boolean anotherCanLead = view.canAnotherNodeBecomeMaster();
         if (preferOthersReason != null && anotherCanLead) {
             return new Eligibility(EligibilityStatus.PREFERS_OTHERS, preferOthersReason);
         }
@@ -83,7 +84,7 @@ record Eligibility(EligibilityStatus status, String cause) {
             return new Eligibility(EligibilityStatus.ELECTABLE, "");
         }
         Optional<Node> appointed = view.members().stream()
-                .filter(node -> appointment.appoints(node) && node.mayLead())
+                .filter(node -> appointment.appoints(node) && node.mayBecomeMaster())
                 .findFirst();
         if (appointed.isPresent()) {
             String cause = "promotion of " + appointed.get().id() + " by " + appointment.by();

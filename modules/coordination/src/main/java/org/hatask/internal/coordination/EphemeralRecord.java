@@ -15,7 +15,7 @@ final class EphemeralRecord {
     private final Store store;
     private final String path;
     private final RecordListener listener;
-    private byte @Nullable [] desired;
+    private byte @Nullable [] desiredContent;
     private Existence existence = Existence.ABSENT;
 
     /** The session to which {@code existence} refers. */
@@ -24,7 +24,7 @@ final class EphemeralRecord {
     private boolean requestPending;
 
     /** Whether a reconciliation was requested while a request was pending. */
-    private boolean outdated;
+    private boolean reconcileRequested;
 
     private enum Existence {
         ABSENT,
@@ -68,10 +68,10 @@ final class EphemeralRecord {
      * @param content the desired content, or null if this node's record should not exist
      */
     void setDesired(byte @Nullable [] content) {
-        if (existence == Existence.PRESENT && (desired == null) != (content == null)) {
+        if (existence == Existence.PRESENT && (desiredContent == null) != (content == null)) {
             existence = Existence.UNKNOWN; // The desired existence has changed, so read the record again.
         }
-        desired = content;
+        desiredContent = content;
         reconcile();
     }
 
@@ -89,17 +89,17 @@ final class EphemeralRecord {
     void reconcile() {
         StoreSession current = store.session();
         if (requestPending) {
-            outdated = true;
+            reconcileRequested = true;
         } else if (current != null) {
-            outdated = false;
+            reconcileRequested = false;
             if (current != session) {
                 session = current;
                 existence = Existence.ABSENT; // The record of an earlier session expires with that session.
             }
             if (existence != Existence.ABSENT) {
                 read(current);
-            } else if (desired != null) {
-                create(current, desired);
+            } else if (desiredContent != null) {
+                create(current, desiredContent);
             }
         }
     }
@@ -118,8 +118,8 @@ final class EphemeralRecord {
     }
 
     private void onRead(StoreSession current, StoreResponse read) {
-        StoreRecord found = read.entry(0);
-        byte[] content = desired;
+        StoreRecord found = read.recordAt(0);
+        byte[] content = desiredContent;
         if (found == null && !read.isMissing(0)) {
             onFailure(read);
         } else if (found == null) {
@@ -136,19 +136,19 @@ final class EphemeralRecord {
     }
 
     private void onAbsent(StoreSession current) {
-        if (desired == null) {
+        if (desiredContent == null) {
             onSettled(Existence.ABSENT);
         } else {
-            create(current, desired);
+            create(current, desiredContent);
         }
     }
 
     private void onForeignRecord(StoreSession current, StoreRecord found) {
-        if (desired != null && listener.mayReplace(found)) {
-            write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, desired));
+        if (desiredContent != null && listener.mayReplace(found)) {
+            write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, desiredContent));
         } else {
             // The record belongs to another session and must stay, so this node has no record.
-            existence = desired == null ? Existence.ABSENT : Existence.UNKNOWN;
+            existence = desiredContent == null ? Existence.ABSENT : Existence.UNKNOWN;
         }
     }
 
@@ -165,7 +165,7 @@ final class EphemeralRecord {
     private void onWritten(StoreSession current, StoreWrite last, StoreResponse response) {
         switch (response.result()) {
             case DONE -> onSettled(last.kind() == StoreWrite.WriteKind.DELETE ? Existence.ABSENT : Existence.PRESENT);
-            case EXISTS, CHANGED -> read(current);
+            case EXISTS, VERSION_CONFLICT -> read(current);
             case MISSING -> {
                 if (last.kind() == StoreWrite.WriteKind.CREATE_EPHEMERAL) {
                     createParents(current);
@@ -191,7 +191,7 @@ final class EphemeralRecord {
     private void onSettled(Existence now) {
         existence = now;
         // A deleted record needs no second read, because only this session would create the record again.
-        if (outdated && (now == Existence.PRESENT || desired != null)) {
+        if (reconcileRequested && (now == Existence.PRESENT || desiredContent != null)) {
             reconcile();
         } else {
             listener.onReconciled();
@@ -202,7 +202,7 @@ final class EphemeralRecord {
     private void onFailure(StoreResponse response) {
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
             listener.onRefused(response);
-        } else if (outdated) {
+        } else if (reconcileRequested) {
             reconcile();
         }
     }

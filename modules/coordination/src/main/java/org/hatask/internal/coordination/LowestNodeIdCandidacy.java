@@ -36,7 +36,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     private final Runnable namesChanged;
 
     private boolean candidate;
-    private @Nullable Set<String> names;
+    private @Nullable Set<String> candidateNames;
 
     /** Whether the names may be stale with no notification pending, because a read failed or was postponed. */
     private boolean namesStale;
@@ -55,7 +55,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     @Override
     void enter() {
         candidate = true;
-        names = null;
+        candidateNames = null;
         check();
         readNames();
     }
@@ -84,7 +84,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
             if (found == null) {
                 namesStale = true;
             } else if (candidate) {
-                names = Set.copyOf(found);
+                candidateNames = Set.copyOf(found);
                 changed.run();
             }
         });
@@ -92,7 +92,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     ElectionDecision decide(boolean appointed) {
-        String smallest = smallest();
+        String smallest = lowestCandidateId();
         if (!record.exists() || smallest == null) {
             return ElectionDecision.WAIT;
         }
@@ -101,13 +101,13 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
                 : new StepDown(smallest + " has a smaller id");
     }
 
-    private @Nullable String smallest() {
+    private @Nullable String lowestCandidateId() {
         return candidates().map(Node::id).min(NodeIdOrder.INSTANCE).orElse(null);
     }
 
     /** Returns the candidates that are members. A record without a member must not block the election. */
     private Stream<Node> candidates() {
-        Set<String> known = names;
+        Set<String> known = candidateNames;
         return known == null
                 ? Stream.empty()
                 : state.view().membersAndSelf().filter(node -> known.contains(name(node)));
@@ -116,7 +116,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     @Override
     boolean isInFront() {
         long before = candidates()
-                .filter(Node::mayLead)
+                .filter(Node::mayBecomeMaster)
                 .map(Node::id)
                 .filter(other -> NodeIdOrder.INSTANCE.compare(other, id) < 0)
                 .count();
@@ -141,7 +141,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     @Override
     public void withdraw() {
         candidate = false;
-        names = null;
+        candidateNames = null;
         record.setDesired(null);
     }
 
@@ -154,7 +154,8 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         OperatorCommands.Appointment appointment = state.view().commands().appointment();
         boolean appointed =
                 appointment != null && appointment.appoints(state.view().self());
-        boolean backingOff = !backoff.isOver(store.loop().nanoTime()) && (names == null || smallest() != null);
+        boolean backingOff =
+                !backoff.isOver(store.loop().nanoTime()) && (candidateNames == null || lowestCandidateId() != null);
         // This node has no record yet, so the lowest id belongs to another node. An appointment overrides the backoff.
         // A node that has just started may still fail.
         return !appointed && (backingOff || lease.isNewNode() && state.view().master() != null);

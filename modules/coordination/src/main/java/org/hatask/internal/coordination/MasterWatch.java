@@ -79,7 +79,7 @@ final class MasterWatch {
             holder.renew();
         } else if (!belongsTo(term, cached)) {
             loop.onResult(term.session().read(List.of(paths.master())), read -> {
-                StoreRecord found = read.entry(0);
+                StoreRecord found = read.recordAt(0);
                 if (found != null && !belongsTo(term, found) && term == holder.term()) {
                     holder.onDeposed("the master record belongs to another node");
                 }
@@ -99,8 +99,8 @@ final class MasterWatch {
             return;
         }
         loop.onResult(session.read(List.of(paths.epoch(), paths.master())), read -> {
-            StoreRecord epoch = read.entry(0);
-            StoreRecord found = read.entry(1);
+            StoreRecord epoch = read.recordAt(0);
+            StoreRecord found = read.recordAt(1);
             // If the revision differs, the cache triggers another refresh.
             if (epoch != null
                     && found != null
@@ -156,7 +156,7 @@ final class MasterWatch {
         StoreSession session = lease.connectedSession();
         if (!complete && session != null) {
             loop.onResult(session.read(List.of(paths.history())), read -> {
-                StoreRecord found = read.entry(0);
+                StoreRecord found = read.recordAt(0);
                 if (found != null) {
                     history = List.copyOf(RecordCodec.readHistory(found.value()));
                 }

@@ -133,10 +133,10 @@ final class MastershipAcquirer {
             @Nullable List<String> witnesses) {}
 
     private CompletableFuture<AcquireResult> decide(AcquireContext context, long endedEpoch, boolean isNew) {
-        StoreRecord epoch = context.read().entry(0);
-        StoreRecord history = context.read().entry(1);
-        StoreRecord lease = context.read().entry(2);
-        StoreRecord master = context.read().entry(3);
+        StoreRecord epoch = context.read().recordAt(0);
+        StoreRecord history = context.read().recordAt(1);
+        StoreRecord lease = context.read().recordAt(2);
+        StoreRecord master = context.read().recordAt(3);
         if (epoch == null || history == null || lease == null) {
             return done(context.read().isOutcomeUnknown() ? NotAcquired.NOT_NOW : NotAcquired.EMPTY_STORE);
         }
@@ -147,7 +147,7 @@ final class MastershipAcquirer {
             return restoreEpoch(context.session(), epoch.version());
         }
         if (mayHaveUnrecordedMaster(epoch, lease, endedEpoch)
-                || isNew && state.view().canAnotherNodeLead() && diedAsNewMaster(epoch, lease)) {
+                || isNew && state.view().canAnotherNodeBecomeMaster() && diedAsNewMaster(epoch, lease)) {
             return done(NotAcquired.NOT_NOW);
         }
         return acquire(context, epoch, history, lease);
@@ -266,7 +266,7 @@ final class MastershipAcquirer {
         return session.read(List.of(paths.epoch()))
                 .thenComposeAsync(
                         read -> {
-                            StoreRecord epoch = read.entry(0);
+                            StoreRecord epoch = read.recordAt(0);
                             if (epoch == null) {
                                 return done(NotAcquired.NOT_NOW);
                             }
@@ -297,7 +297,7 @@ final class MastershipAcquirer {
             steps.add(StoreWrite.set(paths.epoch(), content, version + i));
         }
         return session.write(steps)
-                .thenApply(response -> response.isDone() || response.result() == ResultCode.CHANGED
+                .thenApply(response -> response.isDone() || response.result() == ResultCode.VERSION_CONFLICT
                         ? NotAcquired.TRY_AGAIN
                         : NotAcquired.NOT_NOW);
     }
@@ -321,8 +321,8 @@ final class MastershipAcquirer {
                 .write(writes)
                 .thenComposeAsync(
                         response -> {
-                            if (response.isDone() && former.isPresent() && response.at() != null) {
-                                Duration gap = MasterTransactions.gap(lastLease.changedAt(), response.at());
+                            if (response.isDone() && former.isPresent() && response.writtenAt() != null) {
+                                Duration gap = MasterTransactions.gap(lastLease.changedAt(), response.writtenAt());
                                 completeHistory(term, master, older, gap, historyRecord.version() + 1);
                             }
                             if (response.result() == ResultCode.REFUSED
@@ -344,7 +344,7 @@ final class MastershipAcquirer {
             // The write may have succeeded. The next attempt reads the result from the store.
             case UNKNOWN, SESSION_ENDED -> NotAcquired.NOT_NOW;
             case EXISTS -> NotAcquired.NOT_NOW;
-            case CHANGED -> guardFailed ? NotAcquired.CONDITION_FAILED : NotAcquired.TRY_AGAIN;
+            case VERSION_CONFLICT -> guardFailed ? NotAcquired.CONDITION_FAILED : NotAcquired.TRY_AGAIN;
             case MISSING -> guardFailed ? NotAcquired.CONDITION_FAILED : NotAcquired.EMPTY_STORE;
             case REFUSED -> new WriteDenied(response.detail());
         };
@@ -354,7 +354,7 @@ final class MastershipAcquirer {
     CompletableFuture<Boolean> replaceLease(StoreSession session) {
         return session.read(List.of(paths.lease()))
                 .thenCompose(read -> {
-                    StoreRecord found = read.entry(0);
+                    StoreRecord found = read.recordAt(0);
                     byte[] content = found == null ? new byte[0] : found.value();
                     return session.write(List.of(
                             StoreWrite.delete(paths.lease(), StoreWrite.ANY_VERSION),

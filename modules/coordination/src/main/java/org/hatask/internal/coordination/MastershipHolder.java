@@ -49,7 +49,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private final MasterWatch watch;
     private final MastershipNotifier notifier;
     private final Candidacy candidacy;
-    private final CompletableFuture<Void> resigned = new CompletableFuture<>();
+    private final CompletableFuture<Void> resignation = new CompletableFuture<>();
     private volatile MastershipState state = new MastershipState(ElectionPhase.UNPREPARED, null);
     private @Nullable MastershipConditions conditions;
 
@@ -116,7 +116,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
                 case ACQUIRING, HANDING_OVER, RELEASING, RESIGNED -> {} // Resigns at the end of the phase.
             }
         }
-        return resigned;
+        return resignation;
     }
 
     /** Releases the mastership at once, because this node cannot start its duties. */
@@ -335,7 +335,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
                 }
             }
             case SESSION_ENDED -> lease.endSession();
-            case MISSING, CHANGED -> {
+            case MISSING, VERSION_CONFLICT -> {
                 boolean conditionsHold =
                         response.failedIndex() >= term.conditions().toKeep().size();
                 onDeposed(conditionsHold ? "the master record was deleted" : "the candidate record was deleted");
@@ -429,7 +429,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private void finishResigning() {
         withdraw(ElectionPhase.RESIGNED);
         watch.refresh(); // Deletes the master record of an attempt whose response was lost.
-        resigned.complete(null);
+        resignation.complete(null);
     }
 
     // ---- helpers

@@ -22,7 +22,7 @@ final class MastershipNotifier {
     private final ClusterState state;
     private final LeaseRenewer lease;
     private final MastershipListener listener;
-    private @Nullable MasterTerm announced;
+    private @Nullable MasterTerm announcedTerm;
 
     MastershipNotifier(Store store, ClusterState state, LeaseRenewer lease, MastershipListener listener) {
         this.store = store;
@@ -33,10 +33,10 @@ final class MastershipNotifier {
 
     /** Notifies the listener of the gain, unless that has already happened or the lease is not valid yet. */
     void notifyGained(MasterTerm term) {
-        if (announced == null && term.session().hasValidLease()) {
-            announced = term;
+        if (announcedTerm == null && term.session().hasValidLease()) {
+            announcedTerm = term;
             notifyListener(() -> listener.onGained(term.epoch()));
-            lease.watchExpiry(term.session(), () -> announced == term, () -> {
+            lease.watchExpiry(term.session(), () -> announcedTerm == term, () -> {
                 log.warn(
                         "[{}] Node {} is no longer master of epoch {}: {}. Its MASTER tasks are stopped."
                                 + " Check for long pauses of this process and for a slow coordination store",
@@ -51,18 +51,18 @@ final class MastershipNotifier {
 
     /** Notifies the listener of the loss, if the listener was notified of a gain. */
     void notifyLost(String cause) {
-        MasterTerm ended = announced;
+        MasterTerm ended = announcedTerm;
         if (ended != null) {
-            announced = null;
+            announcedTerm = null;
             notifyListener(() -> listener.onLost(ended.epoch(), cause));
         }
     }
 
     /** Notifies the listener of a hand-over. The future completes when no MASTER task runs any more. */
     CompletableFuture<?> notifyHandOver(String cause) {
-        if (announced != null) {
+        if (announcedTerm != null) {
             try {
-                return listener.onHandOver(announced.epoch(), cause);
+                return listener.onHandOver(announcedTerm.epoch(), cause);
             } catch (RuntimeException | LinkageError e) {
                 logFailure(e);
             }

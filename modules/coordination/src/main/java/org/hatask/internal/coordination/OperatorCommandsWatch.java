@@ -18,7 +18,7 @@ final class OperatorCommandsWatch {
     private final String path;
     private final Runnable changed;
     private final RecordCache cache;
-    private OperatorCommands known = OperatorCommands.NONE;
+    private OperatorCommands lastKnownCommands = OperatorCommands.NONE;
 
     /** @param changed called on the loop after the record has changed */
     OperatorCommandsWatch(Store store, Runnable changed) {
@@ -48,7 +48,7 @@ final class OperatorCommandsWatch {
     }
 
     OperatorCommands commands() {
-        return known;
+        return lastKnownCommands;
     }
 
     /** Reads the cached record. Also called periodically, because an attempt to restore the record may have failed. */
@@ -67,11 +67,11 @@ final class OperatorCommandsWatch {
                             data.get(),
                             "cannot be read. Earlier operator commands stay in force, and the next command"
                                     + " replaces the record");
-            known = known.withVersion(version);
-        } else if (data.get().value().length == 0 && !known.hasNoEffect()) {
+            lastKnownCommands = lastKnownCommands.withVersion(version);
+        } else if (data.get().value().length == 0 && !lastKnownCommands.hasNoEffect()) {
             restore(version);
         } else {
-            known = read.get();
+            lastKnownCommands = read.get();
         }
     }
 
@@ -82,7 +82,7 @@ final class OperatorCommandsWatch {
                     "[{}] {} was emptied; restoring the operator commands from this node's cache",
                     store.cluster(),
                     path);
-            var unused = current.write(List.of(write(path, known.withVersion(version))));
+            var unused = current.write(List.of(write(path, lastKnownCommands.withVersion(version))));
         }
     }
 

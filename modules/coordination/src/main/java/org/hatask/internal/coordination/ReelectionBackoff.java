@@ -8,24 +8,24 @@ import java.time.Duration;
  */
 final class ReelectionBackoff {
 
-    private static final Duration LONGEST = Duration.ofMinutes(5);
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(5);
 
-    private final Duration first;
-    private Duration last = Duration.ZERO;
+    private final Duration firstBackoff;
+    private Duration lastBackoff = Duration.ZERO;
     private long endNanos;
 
     ReelectionBackoff(Duration first) {
-        this.first = first;
+        this.firstBackoff = first;
     }
 
     void onDeposed(long nowNanos) {
-        boolean again = !last.isZero() && nowNanos - endNanos < last.toNanos();
-        Duration next = again ? last.multipliedBy(2) : first;
-        last = next.compareTo(LONGEST) < 0 ? next : LONGEST;
-        endNanos = nowNanos + last.toNanos();
+        boolean again = !lastBackoff.isZero() && nowNanos - endNanos < lastBackoff.toNanos();
+        Duration next = again ? lastBackoff.multipliedBy(2) : firstBackoff;
+        lastBackoff = next.compareTo(MAX_BACKOFF) < 0 ? next : MAX_BACKOFF;
+        endNanos = nowNanos + lastBackoff.toNanos();
     }
 
     boolean isOver(long nowNanos) {
-        return last.isZero() || nowNanos - endNanos >= 0;
+        return lastBackoff.isZero() || nowNanos - endNanos >= 0;
     }
 }

@@ -29,12 +29,12 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     private final ScheduledThreadPoolExecutor executor;
     private final FirstError error;
     /** The message for a stall. Built in advance, because the cause may be a heap that stays exhausted. */
-    private final String stalled;
+    private final String stallMessage;
 
     // Written by the loop.
     private volatile @Nullable Thread thread;
     private volatile boolean busy;
-    private volatile long finished;
+    private volatile long finishedTasks;
 
     // Owned by the supervisor's thread.
     private long finishedAtLastCheck;
@@ -42,7 +42,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
     public SingleThreadLoop(String name) {
         error = new FirstError("thread " + name);
-        stalled = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
+        stallMessage = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
         ThreadFactory threads = task -> EngineThreads.create(name, task);
         executor = new GuardedScheduler(1, threads) {
             @Override
@@ -53,7 +53,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
             @Override
             protected void afterExecute(Runnable task, @Nullable Throwable failure) {
-                finished = finished + 1;
+                finishedTasks = finishedTasks + 1;
                 busy = false;
             }
 
@@ -128,10 +128,10 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     /** Fails after an {@link Error}, and when a task is due but none has finished for {@link #STALL_CHECKS} checks. */
     @Override
     public @Nullable String check() {
-        long now = finished;
+        long now = finishedTasks;
         stalledChecks = now == finishedAtLastCheck && isTaskDue() ? stalledChecks + 1 : 0;
         finishedAtLastCheck = now;
-        return stalledChecks >= STALL_CHECKS ? stalled : error.check();
+        return stalledChecks >= STALL_CHECKS ? stallMessage : error.check();
     }
 
     private boolean isTaskDue() {

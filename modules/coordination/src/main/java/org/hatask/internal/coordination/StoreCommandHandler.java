@@ -96,8 +96,8 @@ public final class StoreCommandHandler implements CommandHandler {
     }
 
     private Optional<StoredCommands> parse(StoreResponse read) {
-        StoreRecord commands = read.entry(0);
-        StoreRecord epoch = read.entry(1);
+        StoreRecord commands = read.recordAt(0);
+        StoreRecord epoch = read.recordAt(1);
         if (commands == null || epoch == null) {
             return Optional.empty();
         }
@@ -171,7 +171,8 @@ public final class StoreCommandHandler implements CommandHandler {
             onResult(session.write(writes), response -> {
                 switch (response.result()) {
                     case DONE -> awaitResult(written);
-                    case CHANGED, MISSING -> onResult(read(session), now -> onConflict(stored, now.orElse(null)));
+                    case VERSION_CONFLICT, MISSING ->
+                        onResult(read(session), now -> onConflict(stored, now.orElse(null)));
                     case UNKNOWN -> retry();
                     case EXISTS, REFUSED, SESSION_ENDED ->
                         finish(
@@ -354,7 +355,7 @@ public final class StoreCommandHandler implements CommandHandler {
             return;
         }
         loop.onResult(session.write(List.of(OperatorCommandsWatch.write(paths.assigned(), next))), response -> {
-            if (response.result() == StoreResponse.ResultCode.CHANGED && tries > 1) {
+            if (response.result() == StoreResponse.ResultCode.VERSION_CONFLICT && tries > 1) {
                 update(change, tries - 1);
             } else if (!response.isDone()) {
                 updateLater(change, tries);

@@ -118,7 +118,7 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
                 }
                 boolean versionMatches =
                         write.version() == StoreWrite.ANY_VERSION || write.version() == before.version();
-                yield versionMatches ? ResultCode.DONE : ResultCode.CHANGED;
+                yield versionMatches ? ResultCode.DONE : ResultCode.VERSION_CONFLICT;
             }
         };
     }

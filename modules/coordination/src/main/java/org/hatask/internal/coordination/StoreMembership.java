@@ -40,7 +40,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private final EphemeralRecord record;
 
     /** Set on the store's thread, before any event of the next connection becomes visible. */
-    private volatile boolean interrupted = true;
+    private volatile boolean connectionInterrupted = true;
 
     // The loop owns the following fields.
     private boolean started;
@@ -54,7 +54,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private boolean everJoined;
 
     /** Completes when this node's record is deleted; null until {@link #leave()} is called. */
-    private @Nullable CompletableFuture<Void> leaving;
+    private @Nullable CompletableFuture<Void> leaveCompletion;
 
     private long loggedConflictRevision;
 
@@ -79,7 +79,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
             @Override
             public void onInterrupted() {
-                interrupted = true;
+                connectionInterrupted = true;
             }
         });
     }
@@ -117,9 +117,10 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             graceEnd = loop.nanoTime() + current.timeout().toNanos();
             loop.schedule(current.timeout(), this::recompute);
         }
-        interrupted = false;
+        connectionInterrupted = false;
         if (store.session() != current) {
-            interrupted = true; // The connection was interrupted again. A store clears the session before notifying
+            connectionInterrupted =
+                    true; // The connection was interrupted again. A store clears the session before notifying
             // listeners.
         }
         loop.onResult(current.createMissing(paths.persistent()), response -> {
@@ -155,7 +156,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
     /** Writes the current description of this node to the member record. */
     private void writeOwnRecord() {
-        if (started && !closed && leaving == null) {
+        if (started && !closed && leaveCompletion == null) {
             record.setDesired(RecordCodec.write(state.view().self().undrained()));
         }
     }
@@ -197,7 +198,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
     @Override
     public void onReconciled() {
-        CompletableFuture<Void> left = leaving;
+        CompletableFuture<Void> left = leaveCompletion;
         if (left == null) {
             store.problems().clear(PROBLEM);
             store.problems().clear(ACCESS_PROBLEM);
@@ -236,13 +237,13 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         }
         store.problems().invalidRecords().retain(paths.members(), seen);
         Long end = graceEnd;
-        if (end != null && !interrupted && loop.nanoTime() - end >= 0) {
+        if (end != null && !connectionInterrupted && loop.nanoTime() - end >= 0) {
             graceEnd = null;
         }
-        if (interrupted || graceEnd != null) {
+        if (connectionInterrupted || graceEnd != null) {
             Node self = state.view().self();
             for (Node known : state.view().members()) {
-                boolean left = leaving != null && known.isSameProcessAs(self);
+                boolean left = leaveCompletion != null && known.isSameProcessAs(self);
                 if (!left) {
                     members.putIfAbsent(known.id(), known);
                 }
@@ -276,14 +277,14 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     public void leave() {
         CompletableFuture<Void> left = new CompletableFuture<>();
         loop.execute(() -> {
-            if (leaving == null) {
-                leaving = left;
+            if (leaveCompletion == null) {
+                leaveCompletion = left;
                 record.setDesired(null);
                 if (record.isAbsent()) {
                     left.complete(null);
                 }
             } else {
-                leaving.thenRun(() -> left.complete(null));
+                leaveCompletion.thenRun(() -> left.complete(null));
             }
         });
         if (!loop.isCurrent()) {

@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param result the result of the whole request
  * @param failedIndex the index of the write whose condition failed, or -1
- * @param entries the records that were read, with null for a missing or unreadable record; empty for writes and failed requests
- * @param unreadable the indexes of the records to which the store denied access
- * @param at the time of the write on the store's clock, or null
+ * @param records the records that were read, with null for a missing or unreadable record; empty for writes and failed requests
+ * @param deniedIndexes the indexes of the records to which the store denied access
+ * @param writtenAt the time of the write on the store's clock, or null
  * @param detail the store's own name for the result, for operators
  */
 public record StoreResponse(
         ResultCode result,
         int failedIndex,
-        List<@Nullable StoreRecord> entries,
-        Set<Integer> unreadable,
-        @Nullable Instant at,
+        List<@Nullable StoreRecord> records,
+        Set<Integer> deniedIndexes,
+        @Nullable Instant writtenAt,
         String detail) {
 
     /** Creates the response to a successful write. */
@@ -46,7 +46,7 @@ public record StoreResponse(
         /** Nothing was written, because a record already exists. */
         EXISTS,
         /** Nothing was written, because a record has a different version. */
-        CHANGED,
+        VERSION_CONFLICT,
         /** The store denied the request. */
         REFUSED,
         /** No response arrived. The request may have been executed. */
@@ -66,11 +66,11 @@ public record StoreResponse(
 
     /** Returns whether the store has confirmed that the record at this index does not exist. */
     public boolean isMissing(int index) {
-        return index < entries.size() && entries.get(index) == null && !unreadable.contains(index);
+        return index < records.size() && records.get(index) == null && !deniedIndexes.contains(index);
     }
 
     /** Returns the record that was read at this index, or null. */
-    public @Nullable StoreRecord entry(int index) {
-        return index < entries.size() ? entries.get(index) : null;
+    public @Nullable StoreRecord recordAt(int index) {
+        return index < records.size() ? records.get(index) : null;
     }
 }

@@ -26,7 +26,7 @@ public final class HeapGuard {
 
     // Guarded by the class monitor.
     private static boolean exhausted;
-    private static boolean failed;
+    private static boolean lastAllocationFailed;
     private static long failedNanos;
 
     static {
@@ -60,7 +60,7 @@ public final class HeapGuard {
         if (reserve.get() != null) {
             return true;
         }
-        if (failed && System.nanoTime() - failedNanos < RETRY_NANOS) {
+        if (lastAllocationFailed && System.nanoTime() - failedNanos < RETRY_NANOS) {
             return false;
         }
         // The heap may be free again before any engine thread runs. The objects that filled the heap still count as
@@ -71,11 +71,11 @@ public final class HeapGuard {
             reserve = new SoftReference<>(new byte[(int) (RESERVE_BYTES / CHUNK_BYTES)][CHUNK_BYTES]);
         } catch (OutOfMemoryError e) {
             exhausted = true;
-            failed = true;
+            lastAllocationFailed = true;
             failedNanos = System.nanoTime();
             return false;
         }
-        failed = false;
+        lastAllocationFailed = false;
         if (exhausted) {
             exhausted = false;
             exhaustions++;

@@ -146,7 +146,7 @@ public class ElectionNode implements AutoCloseable {
     /** Returns the record, or null if the record is missing or this node has no session. */
     public StoreRecord read(String path) {
         StoreSession session = anyStore.session();
-        return session == null ? null : session.read(List.of(path)).join().entry(0);
+        return session == null ? null : session.read(List.of(path)).join().recordAt(0);
     }
 
     /** Returns the names of the path's children, or null if the read fails. */

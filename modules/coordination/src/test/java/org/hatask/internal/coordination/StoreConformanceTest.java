@@ -74,7 +74,7 @@ public abstract class StoreConformanceTest {
     }
 
     protected static StoreRecord read(Store store, String path) throws Exception {
-        return session(store).read(List.of(path)).get(60, TimeUnit.SECONDS).entry(0);
+        return session(store).read(List.of(path)).get(60, TimeUnit.SECONDS).recordAt(0);
     }
 
     protected static byte[] text(String text) {
@@ -95,7 +95,7 @@ public abstract class StoreConformanceTest {
                 write(a, StoreWrite.set(one, text("x"), 0), StoreWrite.exists(two + "/none")),
                 write(a, StoreWrite.set(one, text("x"), 0), StoreWrite.create(two, text(""))))) {
             assertThat(refused.failedIndex()).isEqualTo(1);
-            assertThat(refused.result()).isIn(ResultCode.CHANGED, ResultCode.MISSING, ResultCode.EXISTS);
+            assertThat(refused.result()).isIn(ResultCode.VERSION_CONFLICT, ResultCode.MISSING, ResultCode.EXISTS);
         }
 
         StoreRecord kept = read(a, one);
@@ -126,11 +126,11 @@ public abstract class StoreConformanceTest {
                     int done = 0;
                     while (done < each) {
                         StoreSession session = session(store);
-                        StoreRecord seen = session.read(List.of(path)).join().entry(0);
+                        StoreRecord seen = session.read(List.of(path)).join().recordAt(0);
                         StoreResponse response = session.write(
                                         List.of(StoreWrite.set(path, text("same"), seen.version())))
                                 .join();
-                        assertThat(response.result()).isIn(ResultCode.DONE, ResultCode.CHANGED);
+                        assertThat(response.result()).isIn(ResultCode.DONE, ResultCode.VERSION_CONFLICT);
                         done += response.isDone() ? 1 : 0;
                     }
                 }))

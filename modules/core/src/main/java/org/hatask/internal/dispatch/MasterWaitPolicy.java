@@ -17,7 +17,7 @@ interface MasterWaitPolicy {
     MasterWaitPolicy ELECTED = view -> {
         Node self = view.self();
         boolean isLastCandidate =
-                self.state() == NodeState.DRAINING && view.masterNode().isEmpty() && !view.canAnotherNodeLead();
+                self.state() == NodeState.DRAINING && view.masterNode().isEmpty() && !view.canAnotherNodeBecomeMaster();
         return isLastCandidate
                 ? Optional.of("This node is stopping, and no other node can become master.")
                 : Optional.empty();
@@ -80,7 +80,7 @@ interface MasterWaitPolicy {
      */
     private static String promotionHint(ClusterView view, @Nullable String excludedId) {
         String candidate = view.members().stream()
-                .filter(node -> node.mayLead() && !node.id().equals(excludedId))
+                .filter(node -> node.mayBecomeMaster() && !node.id().equals(excludedId))
                 .map(Node::id)
                 .findFirst()
                 .orElse("<node>");

@@ -120,7 +120,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     /** Returns the likely next masters. Opening a link only after the election would about double the time that calls wait. */
     private static Stream<Node> successors(ClusterView view) {
         return view.members().stream()
-                .filter(node -> node.mayLead() && node.acceptsLinks() && !view.isMaster(node))
+                .filter(node -> node.mayBecomeMaster() && node.acceptsLinks() && !view.isMaster(node))
                 .sorted(Comparator.comparing(Node::startedAt))
                 .limit(SUCCESSORS)
                 .filter(node -> !node.isSameProcessAs(view.self()));

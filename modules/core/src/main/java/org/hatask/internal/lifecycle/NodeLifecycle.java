@@ -224,7 +224,7 @@ public final class NodeLifecycle implements SmartLifecycle {
             ClusterView view = cluster.view();
             OperatorCommands.Appointment appointment = view.commands().appointment();
             return view.members().stream()
-                    .filter(node -> node.mayLead() && !node.isSameProcessAs(view.self()))
+                    .filter(node -> node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
                     .anyMatch(node -> !manualElection || appointment != null && appointment.appoints(node));
         }
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientPort extends NIOServerCnxnFactory {
 
     /** Each connection can make ZooKeeper allocate 1 MB. */
-    static final int MAX_UNADMITTED = 16;
+    static final int MAX_UNAUTHENTICATED_CONNECTIONS = 16;
 
     /** Each new session is written to the disks of all servers. */
     static final int GUEST_SESSIONS_PER_SECOND = 10;
@@ -54,7 +54,7 @@ final class ClientPort extends NIOServerCnxnFactory {
     private final ServerLogin login;
 
     // Guarded by this.
-    private final Set<CheckedConnection> unadmitted = new LinkedHashSet<>();
+    private final Set<CheckedConnection> unauthenticatedConnections = new LinkedHashSet<>();
     private long currentSecond;
     private int guestSessions;
 
@@ -75,21 +75,21 @@ final class ClientPort extends NIOServerCnxnFactory {
     }
 
     private synchronized @Nullable CheckedConnection register(CheckedConnection created) {
-        unadmitted.add(created);
-        if (unadmitted.size() <= MAX_UNADMITTED) {
+        unauthenticatedConnections.add(created);
+        if (unauthenticatedConnections.size() <= MAX_UNAUTHENTICATED_CONNECTIONS) {
             return null;
         }
-        CheckedConnection oldest = unadmitted.iterator().next();
-        unadmitted.remove(oldest);
+        CheckedConnection oldest = unauthenticatedConnections.iterator().next();
+        unauthenticatedConnections.remove(oldest);
         return oldest;
     }
 
-    private synchronized void admit(CheckedConnection connection) {
-        unadmitted.remove(connection);
-        connection.admitted = true;
+    private synchronized void markAuthenticated(CheckedConnection connection) {
+        unauthenticatedConnections.remove(connection);
+        connection.authenticated = true;
     }
 
-    private synchronized boolean allowsGuestSession() {
+    private synchronized boolean tryCountGuestSession() {
         long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
         guestSessions = second == currentSecond ? guestSessions + 1 : 1;
         currentSecond = second;
@@ -126,8 +126,8 @@ final class ClientPort extends NIOServerCnxnFactory {
     /** ZooKeeper reads a connection on one thread at a time, and sends the connect response from another thread. */
     private final class CheckedConnection extends NIOServerCnxn {
 
-        private volatile boolean admitted;
-        private volatile boolean responded;
+        private volatile boolean authenticated;
+        private volatile boolean connectResponseSent;
         private boolean connectChecked;
         private int guestRequests;
 
@@ -150,8 +150,8 @@ final class ClientPort extends NIOServerCnxnFactory {
             byte[] password = password(incomingBuffer, REQUEST_SESSION_ID);
             long sessionId = incomingBuffer.getLong(REQUEST_SESSION_ID);
             if (login.isNodePassword(password)) {
-                admit(this);
-            } else if (sessionId == 0 ? !allowsGuestSession() : !login.isGuestPassword(password, sessionId)) {
+                markAuthenticated(this);
+            } else if (sessionId == 0 ? !tryCountGuestSession() : !login.isGuestPassword(password, sessionId)) {
                 throw new IllegalArgumentException("Refused a client that has no proof of the cluster's key");
             }
             incomingBuffer = withProof(incomingBuffer, REQUEST_SESSION_ID, new byte[0]);
@@ -160,24 +160,25 @@ final class ClientPort extends NIOServerCnxnFactory {
         /** Adds the proof to the first response, which is the connect response. */
         @Override
         public void sendBuffer(ByteBuffer... buffers) {
-            if (responded || !buffers[0].hasRemaining()) {
+            if (connectResponseSent || !buffers[0].hasRemaining()) {
                 super.sendBuffer(buffers);
                 return;
             }
-            responded = true;
-            byte[] proof = admitted ? login.nodeProof() : login.guestProof(buffers[0].getLong(RESPONSE_SESSION_ID));
+            connectResponseSent = true;
+            byte[] proof =
+                    authenticated ? login.nodeProof() : login.guestProof(buffers[0].getLong(RESPONSE_SESSION_ID));
             ByteBuffer response = withProof(buffers[0], RESPONSE_SESSION_ID, proof);
             super.sendBuffer(response.putInt(0, response.limit() - Integer.BYTES));
         }
 
         @Override
         protected void readRequest() throws IOException {
-            if (admitted) {
+            if (authenticated) {
                 super.readRequest();
                 return;
             }
             // The client would mistake any earlier response for the connect response.
-            if (!responded || ++guestRequests > MAX_GUEST_REQUESTS) {
+            if (!connectResponseSent || ++guestRequests > MAX_GUEST_REQUESTS) {
                 throw new IOException("Too many requests from a client that has not logged in");
             }
             BinaryInputArchive request =
@@ -190,7 +191,7 @@ final class ClientPort extends NIOServerCnxnFactory {
                     AuthPacket packet = new AuthPacket();
                     packet.deserialize(request, "auth");
                     if ("digest".equals(packet.getScheme()) && login.isAuth(packet.getAuth())) {
-                        admit(this);
+                        markAuthenticated(this);
                         super.readRequest();
                     }
                 }

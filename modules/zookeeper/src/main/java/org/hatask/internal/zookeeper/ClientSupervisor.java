@@ -45,10 +45,10 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
 
     private volatile @Nullable Handle handle;
     /** Whether the handle has lost a connection and Curator has not reported a new one since. */
-    private volatile boolean awaitsReport;
+    private volatile boolean awaitsCuratorReconnect;
 
     private final RepairTimer repair = new RepairTimer();
-    private @Nullable Handle checked;
+    private @Nullable Handle lastCheckedHandle;
     private int overdueChecks;
 
     /**
@@ -78,7 +78,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
     @Override
     public void stateChanged(CuratorFramework client, ConnectionState state) {
         if (state.isConnected()) {
-            awaitsReport = false;
+            awaitsCuratorReconnect = false;
         }
     }
 
@@ -95,9 +95,9 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
             reconnect(zooKeeper);
         }
         // Neither depends on a server: Curator replaces a closed handle and reports a connection at once.
-        boolean overdue = zooKeeper.getState() == States.CLOSED || awaitsReport && current.connected;
-        overdueChecks = overdue && current == checked ? overdueChecks + 1 : 0;
-        checked = current;
+        boolean overdue = zooKeeper.getState() == States.CLOSED || awaitsCuratorReconnect && current.connected;
+        overdueChecks = overdue && current == lastCheckedHandle ? overdueChecks + 1 : 0;
+        lastCheckedHandle = current;
         return overdueChecks >= STALL_CHECKS ? "Curator no longer follows the ZooKeeper connection" : null;
     }
 
@@ -110,7 +110,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
      * other node becomes master while a lease of this node is still valid.
      */
     private static void expire(Handle dead, ZooKeeper zooKeeper) {
-        if (dead.endDelivered) {
+        if (dead.finalEventDelivered) {
             return; // Both threads also end when a handle ends regularly.
         }
         if (zooKeeper.getState().isAlive()) {
@@ -143,7 +143,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         private volatile @Nullable ZooKeeper zooKeeper;
         private volatile @Nullable Thread sendThread;
         private volatile @Nullable Thread eventThread;
-        private volatile boolean endDelivered;
+        private volatile boolean finalEventDelivered;
         /** Tracked from the events, because the handle's own state stays CONNECTED during the lookup of the next server. */
         private volatile boolean connected;
 
@@ -162,7 +162,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         void deliver(WatchedEvent event) {
             KeeperState state = event.getState();
             if (state == KeeperState.Expired) {
-                if (endDelivered) {
+                if (finalEventDelivered) {
                     return; // Curator would close the next handle.
                 }
                 awaitClosed();
@@ -172,12 +172,12 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
             } else if (state == KeeperState.Disconnected || state == KeeperState.Expired) {
                 connected = false;
                 if (this == handle) {
-                    awaitsReport = true;
+                    awaitsCuratorReconnect = true;
                 }
             }
             curator.process(event);
             if (state == KeeperState.Expired || state == KeeperState.Closed || state == KeeperState.AuthFailed) {
-                endDelivered = true;
+                finalEventDelivered = true;
             }
         }
 

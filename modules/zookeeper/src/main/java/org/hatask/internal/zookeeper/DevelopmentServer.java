@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class DevelopmentServer extends HostedServer {
 
     private static final Logger log = LoggerFactory.getLogger(DevelopmentServer.class);
-    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /**
      * The lock files that this process holds or is trying to lock. Closing any channel of a file releases all of the process's locks
@@ -40,7 +40,7 @@ public final class DevelopmentServer extends HostedServer {
     private final ServerLogin login;
 
     private @Nullable FileChannel channel;
-    private @Nullable String reported;
+    private @Nullable String lastLoggedStatus;
     private boolean reservedInProcess;
 
     /**
@@ -52,7 +52,7 @@ public final class DevelopmentServer extends HostedServer {
      * @param login the credentials that clients must present
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
-        super(POLL);
+        super(POLL_INTERVAL);
         if (port < 1 || port > 65535) {
             throw new IllegalArgumentException("ha.zookeeper.embedded.port is " + port
                     + ". It must be between 1 and 65535, because the other nodes of this machine need a fixed port.");
@@ -147,8 +147,8 @@ public final class DevelopmentServer extends HostedServer {
 
     /** Remembers the result of this poll, and returns whether the previous poll had another result, so that each is logged once. */
     private boolean statusChanged(String status) {
-        boolean changed = !status.equals(reported);
-        reported = status;
+        boolean changed = !status.equals(lastLoggedStatus);
+        lastLoggedStatus = status;
         return changed;
     }
 

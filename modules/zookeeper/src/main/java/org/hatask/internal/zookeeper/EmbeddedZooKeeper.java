@@ -83,7 +83,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
      */
     static EmbeddedZooKeeper start(Properties configuration, InetSocketAddress address, ServerCnxnFactory clients)
             throws Exception {
-        createPrivate(Path.of(configuration.getProperty("dataDir")));
+        createOwnerOnlyDirectory(Path.of(configuration.getProperty("dataDir")));
         QuorumPeerConfig config = new QuorumPeerConfig();
         config.parseProperties(configuration);
         ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
@@ -158,7 +158,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /** Creates a directory that only its owner can access. ZooKeeper's ACLs do not protect the files on disk. */
-    static void createPrivate(Path directory) throws IOException {
+    static void createOwnerOnlyDirectory(Path directory) throws IOException {
         if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));

@@ -20,15 +20,15 @@ import org.slf4j.LoggerFactory;
 public final class EnsemblePeer extends HostedServer {
 
     private static final Logger log = LoggerFactory.getLogger(EnsemblePeer.class);
-    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     private final EnsembleSettings ensemble;
-    private final Optional<EnsembleSettings.Peer> own;
+    private final Optional<EnsembleSettings.Peer> ownPeer;
     private final Path dataDir;
     private final Duration tick;
     private final ServerLogin login;
 
-    private @Nullable String reported;
+    private @Nullable String lastLoggedProblem;
 
     /**
      * Creates a peer that is not yet started.
@@ -39,9 +39,9 @@ public final class EnsemblePeer extends HostedServer {
      * @param login the credentials that peers and clients must present
      */
     public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, ServerLogin login) {
-        super(RETRY);
+        super(RETRY_DELAY);
         this.ensemble = ensemble;
-        this.own = ensemble.peerOf(nodeId);
+        this.ownPeer = ensemble.peerOf(nodeId);
         this.dataDir = dataDir;
         this.tick = tick;
         this.login = login;
@@ -54,7 +54,7 @@ public final class EnsemblePeer extends HostedServer {
      */
     @Override
     public void start() {
-        own.ifPresent(peer -> {
+        ownPeer.ifPresent(peer -> {
             prepare(peer);
             super.start();
         });
@@ -65,7 +65,7 @@ public final class EnsemblePeer extends HostedServer {
         Path myid = data.resolve("myid");
         String number = Integer.toString(peer.number());
         try {
-            EmbeddedZooKeeper.createPrivate(data);
+            EmbeddedZooKeeper.createOwnerOnlyDirectory(data);
             if (Files.exists(myid)) {
                 String found = Files.readString(myid).strip();
                 if (!found.equals(number)) {
@@ -88,7 +88,7 @@ public final class EnsemblePeer extends HostedServer {
     @Override
     @Nullable
     EmbeddedZooKeeper tryToStart() {
-        EnsembleSettings.Peer peer = own.orElseThrow();
+        EnsembleSettings.Peer peer = ownPeer.orElseThrow();
         String clientAddress = ensemble.clientAddress(peer);
         try {
             InetSocketAddress named =
@@ -106,8 +106,8 @@ public final class EnsemblePeer extends HostedServer {
             return server;
         } catch (Exception e) {
             String problem = EmbeddedZooKeeper.describeRootCause(e);
-            if (!problem.equals(reported)) {
-                reported = problem;
+            if (!problem.equals(lastLoggedProblem)) {
+                lastLoggedProblem = problem;
                 log.warn(
                         "Could not start peer {} of the embedded ZooKeeper ensemble at {}; retrying: {}."
                                 + " The ensemble works only while more than half of its peers run",
@@ -124,7 +124,7 @@ public final class EnsemblePeer extends HostedServer {
         properties.setProperty("standaloneEnabled", "false");
         login.addTo(properties);
         for (EnsembleSettings.Peer peer : ensemble.peers()) {
-            properties.setProperty("server." + peer.number(), peer.line());
+            properties.setProperty("server." + peer.number(), peer.serverProperty());
         }
         return properties;
     }

@@ -38,7 +38,7 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
      */
     public record Peer(int number, String nodeId, String host, int clientPort, int peerPort, int electionPort) {
 
-        String line() {
+        String serverProperty() {
             return host + ":" + peerPort + ":" + electionPort + ":participant";
         }
     }

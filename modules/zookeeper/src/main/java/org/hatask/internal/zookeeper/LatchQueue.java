@@ -26,7 +26,7 @@ final class LatchQueue implements CandidateQueue {
     private final ZooKeeperStore store;
     private final String candidateId;
     private final Runnable changed;
-    private final StrayCandidateCleaner strays;
+    private final StrayCandidateCleaner strayCleaner;
     private final QueuePosition position;
     private @Nullable LeaderLatch latch;
     private long enteredNanos;
@@ -35,7 +35,7 @@ final class LatchQueue implements CandidateQueue {
         this.store = store;
         this.candidateId = candidateId(state.view().self());
         this.changed = changed;
-        this.strays = new StrayCandidateCleaner(store, state);
+        this.strayCleaner = new StrayCandidateCleaner(store, state);
         this.position = new QueuePosition(store, state);
     }
 
@@ -121,7 +121,7 @@ final class LatchQueue implements CandidateQueue {
             store.problems().clear(PROBLEM);
             return;
         }
-        strays.check();
+        strayCleaner.check();
         position.check(path());
         if (path() != null) {
             store.problems().clear(PROBLEM);

@@ -27,7 +27,7 @@ final class LocalFirstHostProvider implements HostProvider {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final InetSocketAddress localServer;
-    private final HostProvider all;
+    private final HostProvider allServers;
     private final Duration fallbackDelay;
     private final LongSupplier nanoTime;
     private boolean connecting;
@@ -35,7 +35,7 @@ final class LocalFirstHostProvider implements HostProvider {
 
     LocalFirstHostProvider(InetSocketAddress own, HostProvider all, Duration patience, LongSupplier nanoTime) {
         this.localServer = own;
-        this.all = all;
+        this.allServers = all;
         this.fallbackDelay = patience;
         this.nanoTime = nanoTime;
     }
@@ -55,7 +55,7 @@ final class LocalFirstHostProvider implements HostProvider {
 
     @Override
     public int size() {
-        return all.size();
+        return allServers.size();
     }
 
     @Override
@@ -65,7 +65,7 @@ final class LocalFirstHostProvider implements HostProvider {
             connecting = true;
             connectingSince = now;
         } else if (now - connectingSince >= fallbackDelay.toNanos()) {
-            return all.next(spinDelay);
+            return allServers.next(spinDelay);
         } else {
             // A client that has never been connected does not pause between attempts by itself.
             LockSupport.parkNanos(PAUSE.toNanos());
@@ -76,11 +76,11 @@ final class LocalFirstHostProvider implements HostProvider {
     @Override
     public void onConnected() {
         connecting = false;
-        all.onConnected();
+        allServers.onConnected();
     }
 
     @Override
     public boolean updateServerList(Collection<InetSocketAddress> servers, InetSocketAddress current) {
-        return all.updateServerList(servers, current);
+        return allServers.updateServerList(servers, current);
     }
 }

@@ -34,12 +34,12 @@ final class QueuePosition {
     private List<Node> members = List.of();
     private long epoch;
     private boolean querying;
-    private boolean known;
+    private boolean positionKnown;
     private boolean inFront;
     private long queriedNanos;
 
     /** A lower bound for the number of candidates ahead of this one. Valid if the position is known and not in front. */
-    private int ahead;
+    private int candidatesAhead;
 
     QueuePosition(ZooKeeperStore store, ClusterState state) {
         this.store = store;
@@ -48,7 +48,7 @@ final class QueuePosition {
 
     /** Returns whether the candidate may be near the front. Returns true while the position is unknown. */
     boolean isInFront() {
-        return !known || inFront || ahead < CandidateQueue.FRONT_SIZE;
+        return !positionKnown || inFront || candidatesAhead < CandidateQueue.FRONT_SIZE;
     }
 
     /**
@@ -59,10 +59,10 @@ final class QueuePosition {
     void check(@Nullable String ownPath) {
         if (ownPath == null || !ownPath.equals(path)) {
             path = ownPath;
-            known = false;
+            positionKnown = false;
             inFront = false;
         }
-        ahead -= countNewChanges();
+        candidatesAhead -= countNewChanges();
         ZooKeeperSession session = store.session();
         if (ownPath == null || session == null || querying || inFront || canSkipQuery()) {
             return;
@@ -74,9 +74,9 @@ final class QueuePosition {
                         names -> {
                             querying = false;
                             if (names != null && ownPath.equals(path)) {
-                                known = true;
-                                ahead = countAhead(ownPath, names);
-                                inFront = ahead < CandidateQueue.FRONT_SIZE;
+                                positionKnown = true;
+                                candidatesAhead = countAhead(ownPath, names);
+                                inFront = candidatesAhead < CandidateQueue.FRONT_SIZE;
                             }
                         },
                         store.loop())

@@ -12,14 +12,14 @@ final class RepairTimer {
     private static final int QUIET_CHECKS = 3;
 
     private int exhaustions = HeapGuard.exhaustions();
-    private int remaining;
+    private int checksUntilRepair;
 
     /** Counts one check, and returns true once after each series of exhaustions. */
     boolean isDue() {
         if (!HeapGuard.isAvailable() || exhaustions != HeapGuard.exhaustions()) {
             exhaustions = HeapGuard.exhaustions();
-            remaining = QUIET_CHECKS;
+            checksUntilRepair = QUIET_CHECKS;
         }
-        return remaining > 0 && --remaining == 0;
+        return checksUntilRepair > 0 && --checksUntilRepair == 0;
     }
 }

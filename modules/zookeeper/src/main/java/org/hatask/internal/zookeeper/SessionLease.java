@@ -22,19 +22,19 @@ import java.util.function.LongSupplier;
 final class SessionLease {
 
     /** Exceeds the number of writes in one tick. Further writes are ignored, which can only shorten the lease. */
-    private static final int MAX_CANDIDATES = 128;
+    private static final int MAX_UNCONFIRMED_WRITES = 128;
 
     private final LongSupplier nanoTime;
     private final long tickNanos;
     private final long lengthNanos;
 
     /** The acknowledged writes that are newer than the latest confirmed write and are not yet confirmed. */
-    private final List<AcknowledgedWrite> candidates = new ArrayList<>();
+    private final List<AcknowledgedWrite> unconfirmedWrites = new ArrayList<>();
 
     private boolean acknowledgedAny;
-    private long newestSend;
-    private boolean confirmed;
-    private long confirmedSend;
+    private long newestSendNanos;
+    private boolean hasConfirmedWrite;
+    private long confirmedSendNanos;
 
     private record AcknowledgedWrite(long sent, long acked) {}
 
@@ -50,31 +50,31 @@ final class SessionLease {
      * @return whether the lease was extended
      */
     synchronized boolean recordAcknowledgement(long sentNanos, long ackedNanos) {
-        if (!acknowledgedAny || sentNanos - newestSend > 0) {
-            newestSend = sentNanos;
+        if (!acknowledgedAny || sentNanos - newestSendNanos > 0) {
+            newestSendNanos = sentNanos;
             acknowledgedAny = true;
         }
-        if (candidates.size() < MAX_CANDIDATES) {
-            candidates.add(new AcknowledgedWrite(sentNanos, ackedNanos));
+        if (unconfirmedWrites.size() < MAX_UNCONFIRMED_WRITES) {
+            unconfirmedWrites.add(new AcknowledgedWrite(sentNanos, ackedNanos));
         }
         boolean extended = false;
-        for (AcknowledgedWrite write : candidates) {
-            boolean isConfirmed = newestSend - write.acked >= tickNanos;
-            if (isConfirmed && (!confirmed || write.sent - confirmedSend > 0)) {
-                confirmed = true;
-                confirmedSend = write.sent;
+        for (AcknowledgedWrite write : unconfirmedWrites) {
+            boolean isConfirmed = newestSendNanos - write.acked >= tickNanos;
+            if (isConfirmed && (!hasConfirmedWrite || write.sent - confirmedSendNanos > 0)) {
+                hasConfirmedWrite = true;
+                confirmedSendNanos = write.sent;
                 extended = true;
             }
         }
-        if (confirmed) {
-            candidates.removeIf(write -> write.sent - confirmedSend <= 0);
+        if (hasConfirmedWrite) {
+            unconfirmedWrites.removeIf(write -> write.sent - confirmedSendNanos <= 0);
         }
         return extended;
     }
 
     /** Returns the remaining lease, or zero if the lease has expired or no write is confirmed yet. */
     synchronized Duration remaining() {
-        long left = confirmed ? confirmedSend + lengthNanos - nanoTime.getAsLong() : 0;
+        long left = hasConfirmedWrite ? confirmedSendNanos + lengthNanos - nanoTime.getAsLong() : 0;
         return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;
     }
 }

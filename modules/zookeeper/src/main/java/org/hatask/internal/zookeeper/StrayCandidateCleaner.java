@@ -24,7 +24,7 @@ final class StrayCandidateCleaner {
     private final ZooKeeperStore store;
     private final ClusterState state;
     private final String parent;
-    private boolean scanned;
+    private boolean hasScanned;
     private long scannedNanos;
 
     StrayCandidateCleaner(ZooKeeperStore store, ClusterState state) {
@@ -42,10 +42,10 @@ final class StrayCandidateCleaner {
                 && masterless
                         .plus(timeout.multipliedBy(DELAY_IN_SESSION_TIMEOUTS))
                         .isBefore(store.loop().now());
-        if (session == null || !stuck || scanned && now - scannedNanos < timeout.toNanos()) {
+        if (session == null || !stuck || hasScanned && now - scannedNanos < timeout.toNanos()) {
             return;
         }
-        scanned = true;
+        hasScanned = true;
         scannedNanos = now;
         session.listChildren(parent, null)
                 .thenAcceptAsync(names -> removeStrays(session, names), store.loop())

@@ -141,7 +141,7 @@ final class ZooKeeperSession implements StoreSession {
             case OK -> ResultCode.DONE;
             case NONODE -> ResultCode.MISSING;
             case NODEEXISTS -> ResultCode.EXISTS;
-            case BADVERSION -> ResultCode.CHANGED;
+            case BADVERSION -> ResultCode.VERSION_CONFLICT;
             default -> ResultCode.REFUSED;
         };
     }

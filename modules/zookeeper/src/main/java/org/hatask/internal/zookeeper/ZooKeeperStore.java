@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
-    private static final Duration REMINDER = Duration.ofSeconds(60);
+    private static final Duration OUTAGE_REMINDER_INTERVAL = Duration.ofSeconds(60);
 
     private static final List<ACL> SHARED_ACL = List.of(
             new ACL(ZooDefs.Perms.ALL, ZooDefs.Ids.AUTH_IDS),
@@ -57,7 +57,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private final ZooKeeperConnection connection;
 
     private Connectivity state = Connectivity.CONNECTING;
-    private Instant since;
+    private Instant stateSince;
     private boolean started;
     private boolean closed;
 
@@ -66,7 +66,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
         this.settings = settings;
-        this.since = loop.now();
+        this.stateSince = loop.now();
         this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
         this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
@@ -267,7 +267,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     public synchronized CoordinationStatus status() {
         ZooKeeperSession session = connection.session();
         Duration timeout = session == null ? settings.sessionTimeout() : session.timeout();
-        return new CoordinationStatus(state, since, settings.connectString(), timeout, problems.summary());
+        return new CoordinationStatus(state, stateSince, settings.connectString(), timeout, problems.summary());
     }
 
     private void checkTimeout(StoreSession session) {
@@ -297,9 +297,9 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
             return;
         }
         Connectivity before = state;
-        Duration lasted = Duration.between(since, loop.now());
+        Duration lasted = Duration.between(stateSince, loop.now());
         state = now;
-        since = loop.now();
+        stateSince = loop.now();
         switch (now) {
             case CONNECTED ->
                 log.info(
@@ -323,7 +323,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     private void scheduleOutageReminder() {
-        loop.schedule(REMINDER, () -> {
+        loop.schedule(OUTAGE_REMINDER_INTERVAL, () -> {
             CoordinationStatus status = status();
             if (status.state() != Connectivity.CONNECTED) {
                 log.warn(

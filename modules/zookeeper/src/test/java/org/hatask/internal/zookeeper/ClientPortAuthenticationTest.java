@@ -155,7 +155,7 @@ class ClientPortAuthenticationTest {
                 .until(() -> idle.stream()
                                 .filter(ClientPortAuthenticationTest::isOpen)
                                 .count()
-                        == ClientPort.MAX_UNADMITTED);
+                        == ClientPort.MAX_UNAUTHENTICATED_CONNECTIONS);
         assertThat(isAnswered(connect(0, login.nodePassword()))).isTrue();
         assertThat(interruptions).hasValue(0);
     }

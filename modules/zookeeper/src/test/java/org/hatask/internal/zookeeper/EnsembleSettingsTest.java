@@ -19,7 +19,7 @@ class EnsembleSettingsTest {
         assertThat(ensemble.peerOf("n2")).contains(new EnsembleSettings.Peer(2, "n2", "host-b", 1, 2, 3));
         assertThat(ensemble.peerOf("n9")).isEmpty();
         assertThat(ensemble.connectString("n9")).isEqualTo("10.0.0.1:2181,host-b:1,[::1]:4");
-        assertThat(ensemble.peers().get(1).line()).isEqualTo("host-b:2:3:participant");
+        assertThat(ensemble.peers().get(1).serverProperty()).isEqualTo("host-b:2:3:participant");
     }
 
     @Test

@@ -150,7 +150,7 @@ class QuorumAuthenticationTest {
         configuration.setProperty("standaloneEnabled", "false");
         configuration.setProperty("peerType", "observer");
         for (EnsembleSettings.Peer peer : ensemble.peers()) {
-            configuration.setProperty("server." + peer.number(), peer.line());
+            configuration.setProperty("server." + peer.number(), peer.serverProperty());
         }
         configuration.setProperty("server.9", "127.0.0.1:" + ports.get(6) + ":" + ports.get(7) + ":observer");
         if (login != null) {

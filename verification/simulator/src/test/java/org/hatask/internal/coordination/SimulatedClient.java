@@ -173,7 +173,7 @@ final class SimulatedClient implements Store, SimulatedConnection {
         // Fires the watches for changes during the interruption. Some notifications may be spurious.
         nameWatches.keySet().stream().sorted().toList().forEach(this::namesChanged);
         endWatches.keySet().stream().sorted().toList().forEach(path -> {
-            if (server.read(List.of(path)).entry(0) == null) {
+            if (server.read(List.of(path)).recordAt(0) == null) {
                 recordEnded(path);
             }
         });
@@ -390,7 +390,7 @@ final class SimulatedClient implements Store, SimulatedConnection {
                 request(
                         () -> below
                                 ? server.below(path)
-                                : Optional.ofNullable(server.read(List.of(path)).entry(0)).stream()
+                                : Optional.ofNullable(server.read(List.of(path)).recordAt(0)).stream()
                                         .toList(),
                         this::filled,
                         () -> {});

@@ -286,7 +286,7 @@ final class SimulatedCluster {
                 && former.node.id().equals(master.node.id())
                 && former.process.isDead()
                 && !master.wasAlone()
-                && master.state.view().canAnotherNodeLead()) {
+                && master.state.view().canAnotherNodeBecomeMaster()) {
             long lasted = former.endedNanos() - lastChangeNanos;
             long age = simulation.now() - master.startedNanos();
             if (lasted < SESSION.toNanos() / 2 && age < SESSION.toNanos() / 2) {
@@ -326,7 +326,7 @@ final class SimulatedCluster {
     private void checkMastersAreMembers() {
         for (SimulatedNode process : processes) {
             StoreRecord memberRecord = server.read(List.of(new StorePaths("simulated").member(process.node.id())))
-                    .entry(0);
+                    .recordAt(0);
             boolean replaced = memberRecord != null
                     && RecordCodec.readNode(memberRecord.value())
                             .filter(process.node::isSameProcessAs)
@@ -651,7 +651,7 @@ final class SimulatedCluster {
     /** Returns whether the store was emptied and no node has restored the epoch yet. */
     private boolean hasLostEpochs() {
         StoreRecord epoch =
-                server.read(List.of(new StorePaths("simulated").epoch())).entry(0);
+                server.read(List.of(new StorePaths("simulated").epoch())).recordAt(0);
         return epoch == null || epoch.version() < highestEpoch;
     }
 

@@ -114,7 +114,7 @@ final class SimulatedNode implements MastershipListener {
                 .build();
         this.state = new ClusterState(node, process, process.clock());
         state.addObserver(
-                () -> wasAlone |= state.view().isJoined() && !state.view().canAnotherNodeLead());
+                () -> wasAlone |= state.view().isJoined() && !state.view().canAnotherNodeBecomeMaster());
         this.gate = new DeclarationGate(
                 connection.store(),
                 state,

@@ -163,7 +163,7 @@ final class SimulatedServer implements SimulatedStore {
             return ResultCode.MISSING;
         }
         if (write.version() != StoreWrite.ANY_VERSION && write.version() != before.version()) {
-            return ResultCode.CHANGED;
+            return ResultCode.VERSION_CONFLICT;
         }
         if (write.kind() == StoreWrite.WriteKind.DELETE) {
             after.remove(path);

@@ -38,7 +38,7 @@ final class AssignmentWatch {
     private final RecordCache record;
     private final RecordCache registrations;
     private final SingleFlight restoreWrite;
-    private Assignment current = Assignment.NONE;
+    private Assignment currentAssignment = Assignment.NONE;
 
     /** The version of the assignment's record. */
     private int version;
@@ -108,8 +108,8 @@ final class AssignmentWatch {
             candidates.add(new GroupCandidate(
                     leader,
                     node == null ? 1 : node.weight(),
-                    node != null && node.mayLead(),
-                    node != null && !node.mayLead(),
+                    node != null && node.mayBecomeMaster(),
+                    node != null && !node.mayBecomeMaster(),
                     view.master() != null
                             && leader.incarnation().equals(view.master().incarnation()),
                     GroupRecordCodec.readGroups(entry.value()),
@@ -127,8 +127,8 @@ final class AssignmentWatch {
 
     // ---- the assignment
 
-    Assignment current() {
-        return current;
+    Assignment currentAssignment() {
+        return currentAssignment;
     }
 
     void refresh() {
@@ -146,10 +146,10 @@ final class AssignmentWatch {
 
     private void update(Assignment stored, int storedVersion) {
         version = storedVersion;
-        if (current.isNewerThan(stored)) {
+        if (currentAssignment.isNewerThan(stored)) {
             restore();
-        } else if (stored.isNewerThan(current)) {
-            current = stored;
+        } else if (stored.isNewerThan(currentAssignment)) {
+            currentAssignment = stored;
             state.setAssignment(stored);
             assignmentChanged.run();
         }
@@ -162,11 +162,13 @@ final class AssignmentWatch {
     private void restore() {
         StoreSession session = store.session();
         if (session != null) {
-            restoreWrite.run(() -> write(session, current, current.with(current.groups())), written -> {
-                if (!written) {
-                    loop.schedule(RESTORE_PAUSE, this::refresh);
-                }
-            });
+            restoreWrite.run(
+                    () -> write(session, currentAssignment, currentAssignment.with(currentAssignment.groups())),
+                    written -> {
+                        if (!written) {
+                            loop.schedule(RESTORE_PAUSE, this::refresh);
+                        }
+                    });
         }
     }
 
@@ -177,7 +179,7 @@ final class AssignmentWatch {
      * @return completes on the loop, with whether the write was confirmed; after a failed write the record has been read again
      */
     CompletableFuture<Boolean> write(StoreSession session, Assignment expected, Assignment next, StoreWrite... guards) {
-        if (expected != current) {
+        if (expected != currentAssignment) {
             return CompletableFuture.completedFuture(false);
         }
         List<StoreWrite> writes = new ArrayList<>(List.of(guards));
@@ -194,8 +196,9 @@ final class AssignmentWatch {
             for (int number = 0; number < states.size(); number++) {
                 Leader master = states.get(number).master();
                 if (master != null
-                        && !master.equals(
-                                current.state(new Partition(group, number)).master())) {
+                        && !master.equals(currentAssignment
+                                .state(new Partition(group, number))
+                                .master())) {
                     masters.add(master);
                 }
             }
@@ -213,7 +216,7 @@ final class AssignmentWatch {
                 ? session.createMissing(paths.persistent())
                 : CompletableFuture.completedFuture(response);
         return created.thenCompose(any -> session.read(List.of(paths.groups())))
-                .thenAcceptAsync(read -> Optional.ofNullable(read.entry(0)).ifPresent(this::update), loop)
+                .thenAcceptAsync(read -> Optional.ofNullable(read.recordAt(0)).ifPresent(this::update), loop)
                 .thenApply(any -> false);
     }
 }

@@ -63,12 +63,12 @@ public final class DeclarationGate implements Store {
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
 
     /** Completes with the timeout of the first session. */
-    private final CompletableFuture<Duration> connected = new CompletableFuture<>();
+    private final CompletableFuture<Duration> firstSessionTimeout = new CompletableFuture<>();
 
     /** Completes when the startup has no reason to wait any longer. */
-    private final CompletableFuture<Void> decided = new CompletableFuture<>();
+    private final CompletableFuture<Void> startupDecision = new CompletableFuture<>();
 
-    private volatile @Nullable StoreSession admitted;
+    private volatile @Nullable StoreSession admittedSession;
     private volatile @Nullable Rejection rejection;
     private @Nullable Placements declarations;
 
@@ -105,7 +105,7 @@ public final class DeclarationGate implements Store {
         store.addListener(new SessionListener() {
             @Override
             public void onConnected(StoreSession session) {
-                if (session == admitted) {
+                if (session == admittedSession) {
                     listeners.forEach(listener -> listener.onConnected(session));
                 }
                 loop().execute(DeclarationGate.this::attempt);
@@ -140,10 +140,11 @@ public final class DeclarationGate implements Store {
      */
     public void admit() {
         start();
-        Duration sessionTimeout = connected
+        Duration sessionTimeout = firstSessionTimeout
                 .completeOnTimeout(Duration.ZERO, connectWait.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
-        decided.completeOnTimeout(null, 2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)
+        startupDecision
+                .completeOnTimeout(null, 2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         Rejection rejected = rejection;
         if (rejected != null) {
@@ -158,7 +159,7 @@ public final class DeclarationGate implements Store {
         if (session == null || own == null) {
             return;
         }
-        connected.complete(session.timeout());
+        firstSessionTimeout.complete(session.timeout());
         // A session executes its requests in order. The tickets are read after the record, so they include every ticket
         // that the compare-and-set does not detect. The epochs are read last, to include all epochs of departed nodes.
         CompletableFuture<StoreResponse> record = session.read(List.of(paths.declarations()));
@@ -192,7 +193,7 @@ public final class DeclarationGate implements Store {
     private void retryAfter(StoreResponse response) {
         StoreMembership.reportAccess(store, response);
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
-            decided.complete(null);
+            startupDecision.complete(null);
             retryLater();
         } else if (response.isOutcomeUnknown()) {
             retryLater();
@@ -207,8 +208,8 @@ public final class DeclarationGate implements Store {
             StoreResponse read,
             @Nullable List<String> names,
             StoreResponse epochs) {
-        StoreRecord entry = read.entry(0);
-        if (entry != null && names != null && epochs.entry(0) != null) {
+        StoreRecord entry = read.recordAt(0);
+        if (entry != null && names != null && epochs.recordAt(0) != null) {
             decide(
                     session,
                     own,
@@ -216,8 +217,8 @@ public final class DeclarationGate implements Store {
                     names.stream().flatMap(name -> Ticket.parse(name).stream()).toList(),
                     epochs);
         } else if (read.result() == StoreResponse.ResultCode.REFUSED
-                || !read.unreadable().isEmpty()
-                || epochs.unreadable().contains(0)) {
+                || !read.deniedIndexes().isEmpty()
+                || epochs.deniedIndexes().contains(0)) {
             retryAfter(StoreResponse.failure(StoreResponse.ResultCode.REFUSED, 0, "NOAUTH"));
         } else if (read.isMissing(0) || epochs.isMissing(0)) {
             CompletableFuture<StoreResponse> created = session.createMissing(paths.persistent());
@@ -237,7 +238,7 @@ public final class DeclarationGate implements Store {
         Version version = Version.of(own);
         Ticket ticket = new Ticket(version.id(), self.id(), self.incarnation(), Long.toHexString(session.id()));
         if (tickets.contains(ticket)) {
-            open(session, ticket, stored);
+            admitSession(session, ticket, stored);
             return;
         }
         if (rejectIfConflicting(own, stored, tickets)) {
@@ -276,7 +277,7 @@ public final class DeclarationGate implements Store {
         CompletableFuture<StoreResponse> written = session.write(writes);
         step(written, () -> {
             if (written.join().isDone()) {
-                open(session, ticket, record);
+                admitSession(session, ticket, record);
             } else {
                 retryAfter(written.join());
             }
@@ -286,12 +287,12 @@ public final class DeclarationGate implements Store {
     /** A partition's floor is its epoch if an admitted node is its master. Otherwise the floor is the lowest unused epoch. */
     private static ToLongFunction<Partition> floors(StoreResponse epochs, List<Ticket> tickets) {
         Set<String> living = tickets.stream().map(Ticket::incarnation).collect(Collectors.toSet());
-        long clusterFloor = Optional.ofNullable(epochs.entry(1))
+        long clusterFloor = Optional.ofNullable(epochs.recordAt(1))
                 .flatMap(entry -> RecordCodec.readMaster(entry.value()))
                 .filter(master -> living.contains(master.incarnation()))
                 .map(Master::epoch)
-                .orElse(Objects.requireNonNull(epochs.entry(0)).version() + 1L);
-        Assignment assignment = Optional.ofNullable(epochs.entry(2))
+                .orElse(Objects.requireNonNull(epochs.recordAt(0)).version() + 1L);
+        Assignment assignment = Optional.ofNullable(epochs.recordAt(2))
                 .flatMap(entry -> GroupRecordCodec.read(entry.value()))
                 .orElse(Assignment.NONE);
         return partition -> {
@@ -338,7 +339,7 @@ public final class DeclarationGate implements Store {
         rejection = new Rejection(problem, remedy);
         state.setRejected(true);
         if (problems().show(PROBLEM, problem + " " + remedy)) {
-            if (decided.isDone()) {
+            if (startupDecision.isDone()) {
                 log.error("{} {} This node executes no tasks until the conflict is resolved", problem, remedy);
             } else {
                 log.warn(
@@ -358,7 +359,7 @@ public final class DeclarationGate implements Store {
         retryLater();
     }
 
-    private void open(StoreSession session, Ticket ticket, DeclarationRecord record) {
+    private void admitSession(StoreSession session, Ticket ticket, DeclarationRecord record) {
         if (session != store.session()) {
             retryLater();
             return;
@@ -369,17 +370,17 @@ public final class DeclarationGate implements Store {
         problems().clear(PROBLEM);
         // The store may be emptied while the session lives.
         session.watchDeletion(ticket.path(paths), () -> loop().execute(this::attempt));
-        if (session != admitted) {
-            admitted = session;
+        if (session != admittedSession) {
+            admittedSession = session;
             listeners.forEach(listener -> listener.onConnected(session));
         }
-        decided.complete(null);
+        startupDecision.complete(null);
     }
 
     @Override
     public @Nullable StoreSession session() {
         StoreSession current = store.session();
-        return current == admitted ? current : null;
+        return current == admittedSession ? current : null;
     }
 
     @Override

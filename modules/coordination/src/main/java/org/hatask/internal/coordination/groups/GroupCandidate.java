@@ -10,24 +10,24 @@ import org.hatask.internal.cluster.Assignment.Leader;
  * @param weight the node's share of the work relative to other nodes
  * @param acceptsPartitions whether the node may receive more partitions
  * @param leaving whether the node must hand over all partitions
- * @param leadsCluster whether the node is master of the cluster, which counts as the load of one group
+ * @param isClusterMaster whether the node is master of the cluster, which counts as the load of one group
  * @param groups the groups that the node declares, with their partition counts
- * @param drained the groups for which an operator has drained the node
+ * @param drainedGroups the groups for which an operator has drained the node
  */
 record GroupCandidate(
         Leader leader,
         int weight,
         boolean acceptsPartitions,
         boolean leaving,
-        boolean leadsCluster,
+        boolean isClusterMaster,
         Map<String, Integer> groups,
-        Set<String> drained) {
+        Set<String> drainedGroups) {
 
-    boolean mayLead(String group, int partitions) {
+    boolean mayBecomeMaster(String group, int partitions) {
         return acceptsPartitions && !mustLeave(group, partitions);
     }
 
     boolean mustLeave(String group, int partitions) {
-        return leaving || !Integer.valueOf(partitions).equals(groups.get(group)) || drained.contains(group);
+        return leaving || !Integer.valueOf(partitions).equals(groups.get(group)) || drainedGroups.contains(group);
     }
 }

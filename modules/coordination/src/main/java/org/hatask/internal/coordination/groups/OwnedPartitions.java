@@ -33,7 +33,7 @@ final class OwnedPartitions {
     private final Map<Partition, Ownership> owned = new HashMap<>();
     private volatile OwnershipSnapshot snapshot = new OwnershipSnapshot(null, Map.of());
     private @Nullable StoreSession session;
-    private boolean postponed;
+    private boolean movePostponed;
 
     private enum OwnershipPhase {
         LEADING,
@@ -88,7 +88,7 @@ final class OwnedPartitions {
 
     /** Returns whether a move was postponed, so that {@link #reconcile} must be called again later. */
     boolean hasPostponed() {
-        return postponed;
+        return movePostponed;
     }
 
     boolean isEmpty() {
@@ -96,7 +96,7 @@ final class OwnedPartitions {
     }
 
     /** Returns the partitions that are ready for their hand-over. */
-    List<Partition> drained() {
+    List<Partition> drainedPartitions() {
         return owned.entrySet().stream()
                 .filter(entry -> entry.getValue().phase == OwnershipPhase.DRAINED)
                 .map(Map.Entry::getKey)
@@ -112,7 +112,7 @@ final class OwnedPartitions {
      */
     void reconcile(Assignment assignment, Leader self, StoreSession current, boolean leaving, boolean mayLead) {
         session = current;
-        postponed = false;
+        movePostponed = false;
         Map<Partition, PartitionState> assigned = new HashMap<>();
         assignment.partitionsOf(self).forEach(partition -> assigned.put(partition, assignment.state(partition)));
         BiPredicate<Partition, Ownership> revoked = (partition, ownership) -> {
@@ -148,7 +148,7 @@ final class OwnedPartitions {
         CompletableFuture<Boolean> idle;
         try {
             if (canWait && listener.isBusy(partition)) {
-                postponed = true;
+                movePostponed = true;
                 return;
             }
             idle = canWait
@@ -167,7 +167,7 @@ final class OwnedPartitions {
                 onDrained.run();
             } else {
                 ownership.phase = OwnershipPhase.LEADING;
-                postponed = true;
+                movePostponed = true;
             }
         });
     }

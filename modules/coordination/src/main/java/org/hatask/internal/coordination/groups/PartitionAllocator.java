@@ -64,7 +64,7 @@ final class PartitionAllocator {
     private void countLoads() {
         groups.forEach((group, states) -> states.forEach(state -> count(group, target(state), 1)));
         candidatesByLeader.values().stream()
-                .filter(GroupCandidate::leadsCluster)
+                .filter(GroupCandidate::isClusterMaster)
                 .forEach(candidate -> loads.computeIfAbsent(SHARED_POOL, any -> new HashMap<>())
                         .merge(candidate.leader(), 1, Integer::sum));
     }
@@ -194,8 +194,8 @@ final class PartitionAllocator {
         Leader next = node == null
                 ? leastLoaded(group, state.master())
                 : candidatesByLeader.values().stream()
-                        .filter(candidate ->
-                                candidate.leader().nodeId().equals(node) && candidate.mayLead(group, states.size()))
+                        .filter(candidate -> candidate.leader().nodeId().equals(node)
+                                && candidate.mayBecomeMaster(group, states.size()))
                         .map(GroupCandidate::leader)
                         .findFirst()
                         .orElse(null);
@@ -207,10 +207,10 @@ final class PartitionAllocator {
     }
 
     /** Returns whether any node other than the given one could lead the group. */
-    boolean canAnotherNodeLead(String group, String nodeId) {
+    boolean canAnotherNodeBecomeMaster(String group, String nodeId) {
         return candidatesByLeader.values().stream()
                 .anyMatch(candidate ->
-                        !candidate.leader().nodeId().equals(nodeId) && candidate.mayLead(group, size(group)));
+                        !candidate.leader().nodeId().equals(nodeId) && candidate.mayBecomeMaster(group, size(group)));
     }
 
     private PartitionState withSuccessor(String group, PartitionState state) {
@@ -227,7 +227,8 @@ final class PartitionAllocator {
     private @Nullable Leader leastLoaded(String group, @Nullable Leader excluded) {
         String pool = poolOf(group);
         return candidatesByLeader.values().stream()
-                .filter(candidate -> !candidate.leader().equals(excluded) && candidate.mayLead(group, size(group)))
+                .filter(candidate ->
+                        !candidate.leader().equals(excluded) && candidate.mayBecomeMaster(group, size(group)))
                 .min(Comparator.<GroupCandidate>comparingDouble(
                                 candidate -> (load(pool, candidate) + 1.0) / candidate.weight())
                         .thenComparing(candidate -> candidate.leader().nodeId()))
@@ -260,7 +261,7 @@ final class PartitionAllocator {
             for (GroupCandidate to : byLoad) {
                 boolean better = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
                 for (String group : better ? poolGroups : List.<String>of()) {
-                    if (to.mayLead(group, size(group)) && moveOne(group, from.leader(), to.leader())) {
+                    if (to.mayBecomeMaster(group, size(group)) && moveOne(group, from.leader(), to.leader())) {
                         return true;
                     }
                 }

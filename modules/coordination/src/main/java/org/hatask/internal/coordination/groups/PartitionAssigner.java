@@ -84,7 +84,7 @@ final class PartitionAssigner {
         if (session == null || epoch == 0 || state == AssignerState.WRITING || !assignments.areCandidatesLoaded()) {
             return;
         }
-        Assignment current = assignments.current();
+        Assignment current = assignments.currentAssignment();
         List<GroupCandidate> candidates = assignments.candidates(current);
         if (candidates.isEmpty() && leavingGroups.getAsBoolean()) {
             return; // Removing the groups would hide from the status that they have no master.
@@ -120,8 +120,8 @@ final class PartitionAssigner {
         List<String> records = new ArrayList<>(List.of(paths.leaders(), paths.lease()));
         missing.forEach(leader -> records.add(paths.leader(leader)));
         return session.read(records).thenApply(read -> {
-            StoreRecord created = read.entry(0);
-            StoreRecord renewed = read.entry(1);
+            StoreRecord created = read.recordAt(0);
+            StoreRecord renewed = read.recordAt(1);
             boolean oldEnough = created != null
                     && renewed != null
                     && !created.changedAt().plus(store.sessionTimeout()).isAfter(renewed.changedAt());
@@ -141,7 +141,7 @@ final class PartitionAssigner {
         registrations.forEach(entry -> delete(session, entry));
         // Other nodes would keep waiting for the dead node as long as the member record exists.
         loop.onResult(session.read(List.of(paths.member(node.id()))), read -> {
-            StoreRecord member = read.entry(0);
+            StoreRecord member = read.recordAt(0);
             if (member != null && RecordCodec.isMemberRecordOf(member, node.incarnation())) {
                 delete(session, member);
             }

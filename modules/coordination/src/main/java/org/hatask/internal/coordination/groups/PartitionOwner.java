@@ -32,7 +32,7 @@ final class PartitionOwner {
     final OwnedPartitions partitions;
 
     /** Completes on entering {@link OwnerState#LEFT}. */
-    final CompletableFuture<Void> left = new CompletableFuture<>();
+    final CompletableFuture<Void> leaveCompletion = new CompletableFuture<>();
 
     private final Store store;
     private final ClusterState cluster;
@@ -102,7 +102,7 @@ final class PartitionOwner {
                 && registration.hasGroups()
                 && assignments.areCandidatesLoaded()
                 && cluster.view().isJoined()
-                && cluster.view().self().mayLead()
+                && cluster.view().self().mayBecomeMaster()
                 && !(lease.isNewNode() && assignments.hasCandidates());
     }
 
@@ -132,11 +132,11 @@ final class PartitionOwner {
         if (self != null && session != null) {
             boolean ownedNone = partitions.isEmpty();
             partitions.reconcile(
-                    assignments.current(),
+                    assignments.currentAssignment(),
                     self,
                     session,
                     state != OwnerState.ACTIVE,
-                    cluster.view().self().mayLead());
+                    cluster.view().self().mayBecomeMaster());
             if (ownedNone && !partitions.isEmpty() && !session.hasValidLease()) {
                 lease.establish(session, this::renew);
             }
@@ -149,7 +149,7 @@ final class PartitionOwner {
         if (state == OwnerState.LEAVING && partitions.isEmpty()) {
             state = OwnerState.LEFT;
             registration.deregister();
-            left.complete(null);
+            leaveCompletion.complete(null);
         }
     }
 
@@ -157,7 +157,7 @@ final class PartitionOwner {
     private void handOver() {
         StoreSession session = lease.connectedSession();
         Leader self = registration.leader();
-        List<Partition> drained = partitions.drained();
+        List<Partition> drained = partitions.drainedPartitions();
         if (session != null && self != null && !drained.isEmpty()) {
             handOverWrite.run(() -> writeSuccessors(session, self, drained), written -> {
                 if (written) {
@@ -168,7 +168,7 @@ final class PartitionOwner {
     }
 
     private CompletableFuture<Boolean> writeSuccessors(StoreSession session, Leader self, List<Partition> drained) {
-        Assignment current = assignments.current();
+        Assignment current = assignments.currentAssignment();
         Assignment next = assignments
                 .allocator(current)
                 .handOver(

@@ -27,7 +27,7 @@ final class Registration {
 
     private final Store store;
     private final Node self;
-    private final Runnable registered;
+    private final Runnable onRegistered;
     private Map<String, Integer> groups = Map.of();
     private RegistrationState state = RegistrationState.UNREGISTERED;
 
@@ -43,7 +43,7 @@ final class Registration {
     Registration(Store store, Node self, Runnable registered) {
         this.store = store;
         this.self = self;
-        this.registered = registered;
+        this.onRegistered = registered;
         this.leader = new Leader(self.id(), self.incarnation(), attempts);
     }
 
@@ -85,7 +85,7 @@ final class Registration {
                             reset();
                             var unused = current.createMissing(store.paths().persistent()); // The store was emptied.
                         }
-                        case REFUSED, EXISTS, CHANGED, SESSION_ENDED -> reset();
+                        case REFUSED, EXISTS, VERSION_CONFLICT, SESSION_ENDED -> reset();
                     }
                 });
         state = RegistrationState.PENDING;
@@ -93,7 +93,7 @@ final class Registration {
 
     private void verify(StoreSession current) {
         onResponse(current.read(List.of(path())), read -> {
-            if (read.entry(0) != null) {
+            if (read.recordAt(0) != null) {
                 confirm();
             } else if (read.isMissing(0) || read.result() == StoreResponse.ResultCode.SESSION_ENDED) {
                 reset();
@@ -124,7 +124,7 @@ final class Registration {
 
     private void confirm() {
         state = RegistrationState.REGISTERED;
-        registered.run();
+        onRegistered.run();
     }
 
     void deregister() {

@@ -182,7 +182,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         if (drains && groups.state.view().member(action.node()).isEmpty()) {
             throw new CommandRefusedException("There is no member " + action.node() + " now.");
         }
-        if (drains && !groups.assignments.allocator(current).canAnotherNodeLead(group, action.node())) {
+        if (drains && !groups.assignments.allocator(current).canAnotherNodeBecomeMaster(group, action.node())) {
             throw new CommandRefusedException(
                     "No other node could be master of group " + group + ": start or resume one first.");
         }

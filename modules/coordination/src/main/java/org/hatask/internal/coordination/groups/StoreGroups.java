@@ -112,7 +112,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             owner.leave();
             reconcile();
         });
-        return owner.left.copy();
+        return owner.leaveCompletion.copy();
     }
 
     @Override

@@ -62,7 +62,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
             await().until(() -> a.session() == session);
             assertThat(session.read(List.of(path))
                             .get(60, TimeUnit.SECONDS)
-                            .entry(0)
+                            .recordAt(0)
                             .version())
                     .isEqualTo(1);
             close(a);

@@ -143,7 +143,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     private static boolean takes(StoreSession session, String path) {
         session.write(List.of(StoreWrite.createEphemeral(path, text("")))).join();
-        StoreRecord found = session.read(List.of(path)).join().entry(0);
+        StoreRecord found = session.read(List.of(path)).join().recordAt(0);
         return found != null && found.owner() == session.id() && session.hasValidLease();
     }
 

@@ -64,7 +64,7 @@ final class CacheSynchronizer implements AutoCloseable {
     private final TaskCache cache;
     private final ZooKeeperClock clock;
     private final LongSupplier nanoTime;
-    private final ConnectionStateListener connections = (client, state) -> connectionChanged(state);
+    private final ConnectionStateListener connectionListener = (client, state) -> connectionChanged(state);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean notificationScheduled = new AtomicBoolean();
     private final ScheduledExecutorService thread = new GuardedScheduler(1, task -> {
@@ -80,7 +80,7 @@ final class CacheSynchronizer implements AutoCloseable {
     private String problem = "there is no connection to ZooKeeper yet";
 
     /** The current handle; null before the first connect. Written by the store's thread. */
-    private volatile @Nullable AsyncZooKeeper requests;
+    private volatile @Nullable AsyncZooKeeper currentClient;
 
     // The store's thread owns the following fields.
     private @Nullable Watcher watcher;
@@ -114,7 +114,7 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     void start() {
-        access.client().getConnectionStateListenable().addListener(connections);
+        access.client().getConnectionStateListenable().addListener(connectionListener);
         if (access.client().getZookeeperClient().isConnected()) {
             execute(this::onConnected);
         }
@@ -157,7 +157,7 @@ final class CacheSynchronizer implements AutoCloseable {
      * @return a future for the result
      */
     CompletableFuture<MultiResult> write(List<Op> operations, Runnable applied) {
-        AsyncZooKeeper client = requests;
+        AsyncZooKeeper client = currentClient;
         long now = System.nanoTime();
         if (client == null) {
             return CompletableFuture.completedFuture(new MultiResult(Code.CONNECTIONLOSS, List.of(), now, now));
@@ -166,7 +166,7 @@ final class CacheSynchronizer implements AutoCloseable {
         client.write(operations, written -> {
             if (written.isOk()) {
                 sampleClock(written);
-                if (client == requests) {
+                if (client == currentClient) {
                     applied.run();
                     notifyListeners();
                 }
@@ -214,7 +214,7 @@ final class CacheSynchronizer implements AutoCloseable {
     /** Reads the content of a znode as text. Completes with null if the znode is missing or the read fails. */
     CompletableFuture<@Nullable String> fetchText(String path) {
         CompletableFuture<@Nullable String> future = new CompletableFuture<>();
-        AsyncZooKeeper client = requests;
+        AsyncZooKeeper client = currentClient;
         if (client == null) {
             future.complete(null);
         } else {
@@ -243,12 +243,12 @@ final class CacheSynchronizer implements AutoCloseable {
         if (!access.client().getZookeeperClient().isConnected()) {
             return; // Curator reports the next connect.
         }
-        AsyncZooKeeper current = requests;
+        AsyncZooKeeper current = currentClient;
         try {
             var handle = access.client().getZookeeperClient().getZooKeeper();
             if (current == null || current.handle() != handle) {
                 current = new AsyncZooKeeper(handle, this::execute);
-                requests = current;
+                currentClient = current;
                 watcher = newWatcher(current);
             } else if (phase() != SyncState.UNSYNCED) {
                 return;
@@ -262,7 +262,7 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private Watcher newWatcher(AsyncZooKeeper client) {
         return event -> execute(() -> {
-            if (client == requests) {
+            if (client == currentClient) {
                 onWatchEvent(event);
             }
         });
@@ -342,7 +342,7 @@ final class CacheSynchronizer implements AutoCloseable {
         }
 
         private boolean isSuperseded() {
-            return number != loadNumber || client != requests;
+            return number != loadNumber || client != currentClient;
         }
 
         /** Runs the next step if the request has succeeded, and otherwise fails the load. */
@@ -390,7 +390,7 @@ final class CacheSynchronizer implements AutoCloseable {
                         if (isSuperseded()) {
                             return;
                         }
-                        List<String> missing = new ArrayList<>(layout.all());
+                        List<String> missing = new ArrayList<>(layout.structuralPaths());
                         if (tasksCode == Code.OK) {
                             missing.remove(layout.tasks());
                             tasks.forEach(name -> missing.remove(layout.tasks() + "/" + name));
@@ -510,13 +510,13 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void readPaused(Consumer<Code> then) {
-        AsyncZooKeeper client = requests;
+        AsyncZooKeeper client = currentClient;
         if (client == null) {
             then.accept(Code.CONNECTIONLOSS);
             return;
         }
         client.children(layout.paused(), (code, names, stat) -> {
-            if (client == requests && stat != null) {
+            if (client == currentClient && stat != null) {
                 cache.setPaused(
                         names.stream()
                                 .map(ZnodeLayout::decode)
@@ -529,13 +529,13 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void readLease(String worker, Consumer<@Nullable Stat> then) {
-        AsyncZooKeeper client = requests;
+        AsyncZooKeeper client = currentClient;
         if (client == null) {
             then.accept(null);
             return;
         }
         client.read(layout.worker(worker), (code, data, stat) -> {
-            if (client == requests && code == Code.OK && data != null) {
+            if (client == currentClient && code == Code.OK && data != null) {
                 cache.setLease(worker, parseLease(data));
             }
             then.accept(code == Code.OK ? stat : null);
@@ -559,14 +559,14 @@ final class CacheSynchronizer implements AutoCloseable {
             return;
         }
         pendingRefreshes.put(id, new ArrayList<>());
-        AsyncZooKeeper client = requests;
+        AsyncZooKeeper client = currentClient;
         if (client == null) {
             finishRefresh(id, Code.CONNECTIONLOSS, then);
             return;
         }
         // Check the size first, because the client closes the connection if a response exceeds its size limit.
         client.exists(layout.task(id), (code, stat) -> {
-            if (client != requests) {
+            if (client != currentClient) {
                 finishRefresh(id, Code.CONNECTIONLOSS, then);
             } else if (code == Code.NONODE) {
                 cache.remove(id);
@@ -595,7 +595,7 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private void read(AsyncZooKeeper client, String id, Consumer<Code> then) {
         client.read(layout.task(id), (code, data, stat) -> {
-            if (client != requests) {
+            if (client != currentClient) {
                 finishRefresh(id, Code.CONNECTIONLOSS, then);
                 return;
             }
@@ -679,10 +679,10 @@ final class CacheSynchronizer implements AutoCloseable {
 
     @Override
     public void close() {
-        access.client().getConnectionStateListenable().removeListener(connections);
+        access.client().getConnectionStateListenable().removeListener(connectionListener);
         execute(() -> {
-            AsyncZooKeeper last = requests;
-            requests = null;
+            AsyncZooKeeper last = currentClient;
+            currentClient = null;
             if (last != null) {
                 last.unwatch(layout.tasks(), watcher());
             }

@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplaceOperation {
 
-    private final TaskRecord changed;
+    private final TaskRecord newRecord;
     private final byte[] content;
     private final ZnodeLayout layout;
     private final CacheSynchronizer synchronizer;
     private final TaskCache cache;
 
-    private boolean triedBefore;
+    private boolean mayHaveBeenApplied;
     private @Nullable Boolean replaced;
 
     ReplaceOperation(
             TaskRecord changed, byte[] content, ZnodeLayout layout, CacheSynchronizer synchronizer, TaskCache cache) {
-        this.changed = changed;
+        this.newRecord = changed;
         this.content = content;
         this.layout = layout;
         this.synchronizer = synchronizer;
@@ -41,26 +41,26 @@ final class ReplaceOperation {
 
     /** Makes one attempt. If {@link #replaced} is still null afterwards, the caller must try again when the connection is back. */
     CompletableFuture<Void> attempt() {
-        if (!ZnodeLayout.isId(changed.id())) {
+        if (!ZnodeLayout.isId(newRecord.id())) {
             return finish(false);
         }
-        TaskRecord cached = cache.get(changed.id());
-        if (cached != null && cached.version() == changed.version()) {
+        TaskRecord cached = cache.get(newRecord.id());
+        if (cached != null && cached.version() == newRecord.version()) {
             return write();
         }
         // The cache may be older or newer than the caller's record.
-        return synchronizer.fetch(changed.id()).thenCompose(code -> {
-            TaskRecord stored = cache.get(changed.id());
+        return synchronizer.fetch(newRecord.id()).thenCompose(code -> {
+            TaskRecord stored = cache.get(newRecord.id());
             if (MultiResult.isOutcomeUnknown(code)) {
                 return CompletableFuture.completedFuture(null);
             }
-            return stored != null && stored.version() == changed.version() ? write() : handleConflict(stored);
+            return stored != null && stored.version() == newRecord.version() ? write() : handleConflict(stored);
         });
     }
 
     private CompletableFuture<Void> write() {
-        Op set = Op.setData(layout.task(changed.id()), content, (int) (changed.version() - 1));
-        TaskRecord after = changed.withVersion(changed.version() + 1);
+        Op set = Op.setData(layout.task(newRecord.id()), content, (int) (newRecord.version() - 1));
+        TaskRecord after = newRecord.withVersion(newRecord.version() + 1);
         return synchronizer.write(List.of(set), () -> cache.put(after)).thenCompose(this::handleResult);
     }
 
@@ -69,13 +69,13 @@ final class ReplaceOperation {
             return finish(true);
         }
         if (written.isOutcomeUnknown()) {
-            triedBefore = true;
+            mayHaveBeenApplied = true;
             return CompletableFuture.completedFuture(null);
         }
         boolean refused = written.code() == Code.BADVERSION || written.code() == Code.NONODE;
         if (!refused) {
             return CompletableFuture.failedFuture(new StoreUnavailableException(
-                    "ZooKeeper refused to update task " + changed + ": " + written.code()
+                    "ZooKeeper refused to update task " + newRecord + ": " + written.code()
                             + (written.code() == Code.NOAUTH
                                     ? "; check ha.zookeeper.auth against the ACLs of the znodes"
                                     : ""),
@@ -83,10 +83,10 @@ final class ReplaceOperation {
         }
         // Reload the record, so that the caller's next read returns the current version.
         return synchronizer
-                .fetch(changed.id())
-                .thenCompose(code -> triedBefore && MultiResult.isOutcomeUnknown(code)
+                .fetch(newRecord.id())
+                .thenCompose(code -> mayHaveBeenApplied && MultiResult.isOutcomeUnknown(code)
                         ? CompletableFuture.completedFuture(null)
-                        : handleConflict(cache.get(changed.id())));
+                        : handleConflict(cache.get(newRecord.id())));
     }
 
     /**
@@ -94,17 +94,17 @@ final class ReplaceOperation {
      * difference.
      */
     private CompletableFuture<Void> handleConflict(@Nullable TaskRecord stored) {
-        if (!triedBefore || stored == null || stored.version() <= changed.version()) {
+        if (!mayHaveBeenApplied || stored == null || stored.version() <= newRecord.version()) {
             return finish(false);
         }
-        return stored.version() == changed.version() + 1
-                ? finish(stored.equals(changed.withVersion(stored.version())))
+        return stored.version() == newRecord.version() + 1
+                ? finish(stored.equals(newRecord.withVersion(stored.version())))
                 : failWithUnknownOutcome();
     }
 
     private CompletableFuture<Void> failWithUnknownOutcome() {
         return CompletableFuture.failedFuture(new StoreUnavailableException(
-                "Task " + changed
+                "Task " + newRecord
                         + " may or may not have been updated: the connection to ZooKeeper was lost during the write,"
                         + " and the task has been updated again since. Check the task's current state.",
                 null));

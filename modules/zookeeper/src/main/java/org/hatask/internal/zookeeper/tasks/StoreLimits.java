@@ -6,13 +6,14 @@ import java.time.Duration;
  * Holds the limits of the ZooKeeper task store.
  *
  * @param recordBytes the maximum size of a submitted record, excluding its attempts
- * @param open the maximum number of tasks that are not in a final state
- * @param finished the number of finished tasks to keep; the oldest ones beyond this number are deleted
+ * @param unfinishedTasks the maximum number of tasks that are not in a final state
+ * @param finishedTasks the number of finished tasks to keep; the oldest ones beyond this number are deleted
  * @param perSecond the average number of submissions per second and node
  * @param burst the number of submissions that a node may make at once
  * @param timeout how long an operation waits for ZooKeeper
  */
-record StoreLimits(int recordBytes, int open, int finished, int perSecond, int burst, Duration timeout) {
+record StoreLimits(
+        int recordBytes, int unfinishedTasks, int finishedTasks, int perSecond, int burst, Duration timeout) {
 
     static final StoreLimits DEFAULT = new StoreLimits(8 * 1024, 10_000, 10_000, 100, 1_000, Duration.ofSeconds(5));
 

@@ -48,7 +48,7 @@ final class SubmitOperation {
     private static final class SubmitBatch {
 
         final List<TaskRecord> tasks;
-        boolean triedBefore;
+        boolean mayHaveBeenApplied;
 
         SubmitBatch(List<TaskRecord> tasks) {
             this.tasks = new ArrayList<>(tasks);
@@ -94,7 +94,7 @@ final class SubmitOperation {
     private List<Op> operations(SubmitBatch batch) {
         List<Op> operations = new ArrayList<>();
         for (TaskRecord task : batch.tasks) {
-            String key = layout.key(task);
+            String key = layout.idempotencyKeyPath(task);
             if (key != null) {
                 byte[] id = task.id().getBytes(StandardCharsets.UTF_8);
                 operations.add(create(key, id));
@@ -114,7 +114,7 @@ final class SubmitOperation {
             return finish(batch, stored);
         }
         if (written.isOutcomeUnknown()) {
-            batch.triedBefore = true;
+            batch.mayHaveBeenApplied = true;
             deadline.markOutcomeUnknown();
             return false;
         }
@@ -127,12 +127,12 @@ final class SubmitOperation {
         }
         int failed = written.failedIndex();
         for (TaskRecord task : batch.tasks) {
-            String key = layout.key(task);
+            String key = layout.idempotencyKeyPath(task);
             if (key != null && failed-- == 0) {
                 return handleExistingKey(batch, task, key, stored);
             }
             if (failed-- == 0) {
-                if (batch.triedBefore) {
+                if (batch.mayHaveBeenApplied) {
                     return finish(batch, stored);
                 }
                 throw deadline.rejection("Task " + task.task() + " was not stored, because a task with id " + task.id()

@@ -49,9 +49,9 @@ final class TaskCache {
     /** The tasks that are PENDING or in RETRY_WAIT. */
     private final TreeSet<TaskRecord> waiting = new TreeSet<>(LONGEST_DUE);
     /** The claimed tasks, by worker and then by id. */
-    private final Map<String, Map<String, TaskRecord>> claimed = new HashMap<>();
+    private final Map<String, Map<String, TaskRecord>> claimedByWorker = new HashMap<>();
     /** The ids of the quarantined records, each with the ZooKeeper transaction id of its last write. */
-    private final Map<String, Long> unreadable = new HashMap<>();
+    private final Map<String, Long> quarantinedZxids = new HashMap<>();
 
     private final Map<String, ObservedLease> workers = new TreeMap<>();
     private final Set<String> paused = new TreeSet<>();
@@ -80,13 +80,14 @@ final class TaskCache {
             waiting.add(task);
         }
         if (task.lease() != null) {
-            claimed.computeIfAbsent(task.lease().worker(), any -> new HashMap<>())
+            claimedByWorker
+                    .computeIfAbsent(task.lease().worker(), any -> new HashMap<>())
                     .put(task.id(), task);
         }
     }
 
     synchronized void remove(String id) {
-        unreadable.remove(id);
+        quarantinedZxids.remove(id);
         TaskRecord before = tasks.remove(id);
         if (before == null) {
             return;
@@ -94,7 +95,7 @@ final class TaskCache {
         counts.merge(before.state(), -1, Integer::sum);
         waiting.remove(before);
         if (before.lease() != null) {
-            claimed.computeIfPresent(before.lease().worker(), (worker, byId) -> {
+            claimedByWorker.computeIfPresent(before.lease().worker(), (worker, byId) -> {
                 byId.remove(id);
                 return byId.isEmpty() ? null : byId;
             });
@@ -103,20 +104,20 @@ final class TaskCache {
 
     /** Marks a record as unreadable. Returns false if this version of the record was already marked. */
     synchronized boolean quarantine(String id, long zxid) {
-        Long known = unreadable.get(id);
+        Long known = quarantinedZxids.get(id);
         remove(id);
-        unreadable.put(id, zxid);
+        quarantinedZxids.put(id, zxid);
         return known == null || known != zxid;
     }
 
     synchronized boolean isQuarantined(String id) {
-        return unreadable.containsKey(id);
+        return quarantinedZxids.containsKey(id);
     }
 
     /** Removes the bucket's tasks that are not among these names. */
     synchronized void retain(String bucket, Collection<String> names) {
         Set<String> existing = new HashSet<>(names);
-        List<String> gone = Stream.concat(tasks.keySet().stream(), unreadable.keySet().stream())
+        List<String> gone = Stream.concat(tasks.keySet().stream(), quarantinedZxids.keySet().stream())
                 .filter(id -> ZnodeLayout.bucketOf(id).equals(bucket) && !existing.contains(id))
                 .toList();
         gone.forEach(this::remove);
@@ -127,7 +128,7 @@ final class TaskCache {
         TaskRecord task = tasks.get(id);
         return task != null
                 ? task.version() == stat.getVersion() + 1L
-                : Objects.equals(unreadable.get(id), stat.getMzxid());
+                : Objects.equals(quarantinedZxids.get(id), stat.getMzxid());
     }
 
     @Nullable
@@ -145,7 +146,7 @@ final class TaskCache {
                 .findFirst();
     }
 
-    synchronized int openCount() {
+    synchronized int unfinishedCount() {
         return tasks.size() - finishedCount();
     }
 
@@ -154,13 +155,13 @@ final class TaskCache {
     }
 
     synchronized List<TaskRecord> heldBy(String worker) {
-        return claimed.getOrDefault(worker, Map.of()).values().stream()
+        return claimedByWorker.getOrDefault(worker, Map.of()).values().stream()
                 .sorted(LONGEST_DUE)
                 .toList();
     }
 
     synchronized List<TaskRecord> abandoned(int atMost) {
-        return claimed.entrySet().stream()
+        return claimedByWorker.entrySet().stream()
                 .filter(entry -> !workers.containsKey(entry.getKey()))
                 .flatMap(entry -> entry.getValue().values().stream())
                 .sorted(LONGEST_DUE)
@@ -191,7 +192,7 @@ final class TaskCache {
                 .findFirst()
                 .map(task -> Duration.between(task.dueAt(), now))
                 .orElse(null);
-        return TaskCounts.of(tasks.values().stream(), oldest, unreadable.size());
+        return TaskCounts.of(tasks.values().stream(), oldest, quarantinedZxids.size());
     }
 
     synchronized List<WaitingTasks> waiting() {

@@ -79,12 +79,12 @@ final class ZnodeLayout {
 
     /** Returns the path of the task's idempotency key, or null if the task has no key. */
     @Nullable
-    String key(TaskRecord task) {
+    String idempotencyKeyPath(TaskRecord task) {
         String key = task.key();
-        return key == null ? null : key(task.task(), key);
+        return key == null ? null : idempotencyKeyPath(task.task(), key);
     }
 
-    String key(String task, String key) {
+    String idempotencyKeyPath(String task, String key) {
         String hash = sha256(task.length() + " " + task + " " + key);
         return keys() + "/" + bucketOf(hash) + "/" + hash;
     }
@@ -117,7 +117,7 @@ final class ZnodeLayout {
     }
 
     /** Returns the structural paths below the cluster's root, parents first. They must exist before a task can be stored. */
-    List<String> all() {
+    List<String> structuralPaths() {
         return Stream.of(
                         Stream.of(tasks(), keys(), workers(), paused(), clock()),
                         BUCKET_NAMES.stream().map(this::bucketPath),

@@ -13,10 +13,10 @@ final class ZooKeeperClock {
     private static final long MAX_HOLD_MILLIS = 1_000;
 
     private final LongSupplier nanoTime;
-    private boolean known;
-    private long millisAtZero;
+    private boolean hasSample;
+    private long offsetMillis;
     private long sampledNanos;
-    private long last = Long.MIN_VALUE;
+    private long lastReturnedMillis = Long.MIN_VALUE;
 
     ZooKeeperClock(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -33,13 +33,13 @@ final class ZooKeeperClock {
         // The true offset is between these bounds. Keep the current estimate if it is within them.
         long atLeast = writtenMillis - millis(answeredNanos);
         long atMost = writtenMillis + 1 - millis(sentNanos);
-        millisAtZero = known ? Math.max(atLeast, Math.min(atMost, millisAtZero)) : atLeast;
+        offsetMillis = hasSample ? Math.max(atLeast, Math.min(atMost, offsetMillis)) : atLeast;
         sampledNanos = answeredNanos;
-        known = true;
+        hasSample = true;
     }
 
     synchronized boolean isKnown() {
-        return known;
+        return hasSample;
     }
 
     /** Returns the time since the last sample. Valid only if {@link #isKnown}. */
@@ -48,11 +48,11 @@ final class ZooKeeperClock {
     }
 
     synchronized Instant now() {
-        long estimate = millisAtZero + millis(nanoTime.getAsLong());
-        if (estimate > last || last - estimate > MAX_HOLD_MILLIS) {
-            last = estimate;
+        long estimate = offsetMillis + millis(nanoTime.getAsLong());
+        if (estimate > lastReturnedMillis || lastReturnedMillis - estimate > MAX_HOLD_MILLIS) {
+            lastReturnedMillis = estimate;
         }
-        return Instant.ofEpochMilli(last);
+        return Instant.ofEpochMilli(lastReturnedMillis);
     }
 
     private static long millis(long nanos) {

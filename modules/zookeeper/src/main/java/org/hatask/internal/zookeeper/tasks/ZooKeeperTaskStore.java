@@ -128,7 +128,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         Map<String, TaskRecord> byKey = new HashMap<>();
         List<TaskRecord> fresh = new ArrayList<>();
         for (TaskRecord task : tasks) {
-            String key = layout.key(task);
+            String key = layout.idempotencyKeyPath(task);
             if (key == null || byKey.putIfAbsent(key, task) == null) {
                 fresh.add(task);
             }
@@ -137,7 +137,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(fresh, stored);
         return tasks.stream()
                 .map(task -> {
-                    String key = layout.key(task);
+                    String key = layout.idempotencyKeyPath(task);
                     return storedRecord(stored, key == null ? task : byKey.getOrDefault(key, task));
                 })
                 .toList();
@@ -166,13 +166,13 @@ public final class ZooKeeperTaskStore implements TaskStore {
             }
         }
         String subject = tasks.size() == 1 ? "Task " + tasks.get(0).task() + " was" : tasks.size() + " tasks were";
-        if (cache.openCount() + tasks.size() > limits.open()) {
+        if (cache.unfinishedCount() + tasks.size() > limits.unfinishedTasks()) {
             throw new TaskStoreException(
-                    subject + " not stored: the ZooKeeper task store has " + cache.openCount()
-                            + " unfinished tasks, and its limit is " + limits.open() + ". " + USE_JDBC,
+                    subject + " not stored: the ZooKeeper task store has " + cache.unfinishedCount()
+                            + " unfinished tasks, and its limit is " + limits.unfinishedTasks() + ". " + USE_JDBC,
                     null);
         }
-        if (cache.size() + tasks.size() > limits.open() + 2 * limits.finished()) {
+        if (cache.size() + tasks.size() > limits.unfinishedTasks() + 2 * limits.finishedTasks()) {
             throw new TaskStoreException(
                     subject + " not stored: the ZooKeeper task store has " + cache.size()
                             + " tasks, most of which have finished but are not deleted yet. Submit again later. "
@@ -220,7 +220,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (known.isPresent()) {
             return known;
         }
-        String id = deadline.get(synchronizer.fetchText(layout.key(task, key)));
+        String id = deadline.get(synchronizer.fetchText(layout.idempotencyKeyPath(task, key)));
         if (id != null) {
             // The znode of a key is not authenticated, so the znode may point to another task.
             return find(List.of(id)).stream()
@@ -441,14 +441,15 @@ public final class ZooKeeperTaskStore implements TaskStore {
     public int prune(Instant endedBefore, int atMost) {
         OperationDeadline deadline = new OperationDeadline("delete old tasks");
         deadline.awaitSynced();
-        List<TaskRecord> old = cache.prunable(endedBefore, limits.finished(), atMost);
-        List<CompletableFuture<MultiResult>> responses =
-                old.stream().map(task -> delete(task, layout.key(task))).toList();
+        List<TaskRecord> old = cache.prunable(endedBefore, limits.finishedTasks(), atMost);
+        List<CompletableFuture<MultiResult>> responses = old.stream()
+                .map(task -> delete(task, layout.idempotencyKeyPath(task)))
+                .toList();
         int deleted = 0;
         int unresolved = 0;
         for (int i = 0; i < responses.size(); i++) {
             MultiResult written = deadline.get(responses.get(i));
-            if (written.code() == Code.NONODE && layout.key(old.get(i)) != null) {
+            if (written.code() == Code.NONODE && layout.idempotencyKeyPath(old.get(i)) != null) {
                 // The key's znode, and possibly the task's znode, was already deleted.
                 written = deadline.get(delete(old.get(i), null));
             }
@@ -463,7 +464,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
                             + " keeps at most {} finished tasks. The deleted tasks can no longer be retried."
                             + " Retry or dismiss (acknowledge) the remaining failed tasks in the console or at /actuator/ha/durable.",
                     unresolved,
-                    limits.finished());
+                    limits.finishedTasks());
         }
         return deleted;
     }
@@ -493,7 +494,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
     final class OperationDeadline {
 
         private final String operation;
-        private final long nanos = System.nanoTime() + limits.timeout().toNanos();
+        private final long deadlineNanos = System.nanoTime() + limits.timeout().toNanos();
         private boolean outcomeUnknown;
 
         /**
@@ -523,11 +524,11 @@ public final class ZooKeeperTaskStore implements TaskStore {
         }
 
         void awaitSynced() {
-            if (System.nanoTime() - nanos >= 0) {
+            if (System.nanoTime() - deadlineNanos >= 0) {
                 throw unavailable("ZooKeeper did not respond", null);
             }
             try {
-                String problem = synchronizer.awaitSynced(nanos);
+                String problem = synchronizer.awaitSynced(deadlineNanos);
                 if (problem != null) {
                     throw unavailable(problem, null);
                 }
@@ -539,7 +540,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
 
         <T extends @Nullable Object> T get(CompletableFuture<T> future) {
             try {
-                return future.get(Math.max(0, nanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+                return future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 outcomeUnknown = true;

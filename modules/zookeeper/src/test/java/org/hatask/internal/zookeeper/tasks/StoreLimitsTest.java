@@ -23,13 +23,15 @@ class StoreLimitsTest {
         List<String> table = Files.readAllLines(DOCS.resolve("durable-tasks-zookeeper.md"));
         assertThat(table)
                 .anyMatch(line -> line.startsWith("| one record, without its attempts | " + kib + " KiB |"))
-                .anyMatch(line -> line.startsWith("| tasks that have not ended | " + number(limits.open()) + " |"))
+                .anyMatch(line ->
+                        line.startsWith("| tasks that have not ended | " + number(limits.unfinishedTasks()) + " |"))
                 .anyMatch(line -> line.startsWith("| submissions of each node | " + number(limits.perSecond())
                         + " a second, " + number(limits.burst()) + " at once |"))
-                .anyMatch(line -> line.startsWith("| tasks that have ended | " + number(limits.finished()) + " |"));
+                .anyMatch(
+                        line -> line.startsWith("| tasks that have ended | " + number(limits.finishedTasks()) + " |"));
         assertThat(DOCS.resolve("durable-tasks.md"))
                 .content()
-                .contains("up to " + number(limits.open()) + " open ones, " + number(limits.perSecond())
+                .contains("up to " + number(limits.unfinishedTasks()) + " open ones, " + number(limits.perSecond())
                         + " submissions a second from a node, " + kib + " KiB");
     }
 
