@@ -8,9 +8,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stores durable tasks and schedules. A bean of this type replaces the built-in store. The engine makes every decision about a task and
- * writes it as a new {@link TaskRecord}; the store only ensures that a record replaces the version from which it was made. Test an
+ * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every decision about
+ * a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking: see {@link #replace}. Test an
  * implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code ha-store-tests}.
+ *
+ * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>worker</em> is the registration under
+ * which a node, master or not, executes tasks. A worker <em>claims</em> a task to reserve the task for itself. The registration has a
+ * <em>lease</em>: it expires unless the node renews it, and other workers may then take over the claimed tasks.
  *
  * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the store does not respond
  * in reasonable time, and the effect of the call is then unknown. Any other {@link org.hatask.TaskStoreException} means that the call had
@@ -32,21 +36,22 @@ public interface TaskStore extends AutoCloseable {
         return false;
     }
 
-    /** Returns whether the record is small enough to be stored. Must not block. */
-    boolean fits(TaskRecord task);
+    /** Returns whether the record is within the store's size limit for one task. Must not block. */
+    boolean fits(TaskRecord record);
 
     /**
      * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *
      * @param tasks records with version 0 and new ids
-     * @return the stored record of each task, with its version and in the same order; for a known key, the earlier record
+     * @return the stored record of each task, with its version and in the same order; for a known idempotency key, the earlier record
      * @throws org.hatask.TaskStoreException if a task is too large, which the message names, or the store is full; no task is stored
      */
     List<TaskRecord> submit(List<TaskRecord> tasks);
 
     /**
-     * Returns whether {@link #submit} on this thread now writes in an open transaction of the application. If not, the caller delays a
-     * submission until the thread's transaction has committed.
+     * Returns whether a call of {@link #submit} on the current thread would become part of the application's open
+     * transaction. If the result is false and the thread has a transaction, the engine calls {@code submit} only after
+     * the commit.
      */
     default boolean joinsTransaction() {
         return false;
@@ -55,13 +60,13 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the tasks with these ids, in any order. Unknown ids are left out. */
     List<TaskRecord> find(Collection<String> ids);
 
-    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that {@link #find(Collection)} would return. */
+    /** Like {@link #find(Collection)}, but returns {@linkplain TaskRecord#summary summaries}, which omit the large values of a task. */
     default List<TaskRecord> summaries(Collection<String> ids) {
         return find(ids).stream().map(TaskRecord::summary).toList();
     }
 
     /** Returns the task with this name and idempotency key. Both are compared exactly. */
-    Optional<TaskRecord> find(String task, String key);
+    Optional<TaskRecord> find(String taskName, String idempotencyKey);
 
     /**
      * Replaces each task whose stored version equals the version of the given record, and increments the stored version by one.
@@ -75,13 +80,13 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Registers a worker, which may then claim tasks.
      *
-     * @param worker a new id of the form {@code <incarnation>.<number>}
+     * @param worker a new id of the form {@code <incarnation>.<number>}, where the incarnation identifies one run of a node
      * @param lease the time from now after which {@link #expire} removes the worker
      */
     void register(String worker, Duration lease);
 
     /**
-     * Extends the lease of a worker to this time from now.
+     * Renews the lease of a worker, so that the lease expires when the given duration has passed from now.
      *
      * @return false if the worker is not registered; other workers may then have claimed its tasks
      */
@@ -93,9 +98,10 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Removes the registrations whose lease has expired.
      *
-     * @param latest if the store's clock is later than this, the clock has jumped, and no registration is removed
+     * @param latestPlausibleTime a guard against clock jumps, not the expiry time. If the store's clock is later than this time, the
+     *     clock has jumped forward, and no registration may be removed
      */
-    void expire(Instant latest);
+    void expire(Instant latestPlausibleTime);
 
     /** Returns the ids of the registered workers. */
     Set<String> workers();
@@ -106,7 +112,7 @@ public interface TaskStore extends AutoCloseable {
     /** Returns tasks claimed by a worker that is not registered. May return fewer than exist, if their payloads are large. */
     List<TaskRecord> abandoned(int atMost);
 
-    /** Returns waiting tasks whose time to live is over. May return fewer than exist, if their payloads are large. */
+    /** Returns waiting tasks whose time to live has expired. May return fewer than exist, if their payloads are large. */
     List<TaskRecord> outdated(int atMost);
 
     /**
@@ -114,7 +120,8 @@ public interface TaskStore extends AutoCloseable {
      * and the request {@linkplain ClaimRequest#matches matches} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
      * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
      *
-     * @return the claimed tasks with their new versions, RUNNING or LEASED; empty if the worker is not registered
+     * @return the claimed tasks with their new versions; empty if the worker is not registered. A task is RUNNING if the start of its
+     *     attempt is already recorded, and LEASED if the task is only reserved and the engine must still record the start
      */
     List<TaskRecord> claim(ClaimRequest request);
 
@@ -127,10 +134,10 @@ public interface TaskStore extends AutoCloseable {
     // Operators
 
     /** Stops all claims of tasks with this name. Does nothing if the name is already paused. */
-    void pause(String task);
+    void pause(String taskName);
 
     /** Allows claims of tasks with this name again. Does nothing if the name is not paused. */
-    void resume(String task);
+    void resume(String taskName);
 
     /** Returns the paused task names. */
     Set<String> paused();
@@ -154,7 +161,8 @@ public interface TaskStore extends AutoCloseable {
     List<FailedRun> failedRuns(int atMostPerName);
 
     /**
-     * Deletes final tasks that finished before this time, and their idempotency keys. Tasks with an unresolved failure stay.
+     * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
+     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay.
      *
      * @return the number of deleted tasks
      */
@@ -170,16 +178,20 @@ public interface TaskStore extends AutoCloseable {
     }
 
     /**
-     * Does a bounded part of the work of finding tasks that this node has no key for, and of encrypting tasks with the current key. Every
-     * node calls this method about once a second.
+     * Does a small batch of the background work for encryption keys. The work has two parts: counting the tasks that
+     * this node cannot decrypt (see {@link #withoutKey}), and encrypting tasks again with the current encryption key.
+     * Every node calls this method about once a second.
      *
-     * @return whether more work is due at once
+     * @return whether more work remains, so that the method should be called again immediately
      */
     default boolean checkKeys() {
         return false;
     }
 
-    /** Returns, without blocking, how many open tasks {@link #checkKeys} has found that this node has no key for. */
+    /**
+     * Returns how many unfinished tasks this node cannot decrypt because it lacks their encryption key, as last counted
+     * by {@link #checkKeys}. Must not block.
+     */
     default long withoutKey() {
         return 0;
     }

@@ -27,7 +27,7 @@ final class NodeProcess {
 
     private final String id;
     private final ConfigurableApplicationContext context;
-    private final TaskStoreConnection tasks;
+    private final TaskStoreConnection taskStore;
     private final MemoryStore store;
     private final MemoryPort port;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
@@ -38,12 +38,12 @@ final class NodeProcess {
     private volatile boolean isolated;
 
     /** Completes when the node is resumed after a pause. */
-    private volatile CompletableFuture<Void> paused = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> endOfPause = CompletableFuture.completedFuture(null);
 
-    NodeProcess(String id, ConfigurableApplicationContext context, TaskStoreConnection tasks) {
+    NodeProcess(String id, ConfigurableApplicationContext context, TaskStoreConnection taskStore) {
         this.id = id;
         this.context = context;
-        this.tasks = tasks;
+        this.taskStore = taskStore;
         this.store = context.getBean(MemoryStore.class);
         this.port = context.getBean(MemoryPort.class);
     }
@@ -94,7 +94,7 @@ final class NodeProcess {
 
     void cut() {
         isolated = true;
-        tasks.setCut(true);
+        taskStore.setCut(true);
         port.cut();
         store.disconnect();
     }
@@ -103,7 +103,7 @@ final class NodeProcess {
     void pause() {
         requireNotPaused();
         CompletableFuture<Void> resumed = new CompletableFuture<>();
-        paused = resumed;
+        endOfPause = resumed;
         context.getBean(Supervisor.class).stop(); // The supervisor would mistake a long pause for a stalled loop.
         block(store.loop(), resumed);
         block(port.reader(), resumed);
@@ -111,7 +111,7 @@ final class NodeProcess {
     }
 
     private void requireNotPaused() {
-        if (!paused.isDone()) {
+        if (!endOfPause.isDone()) {
             throw new IllegalStateException("Node " + id + " is paused: resume or kill it first");
         }
     }
@@ -127,10 +127,10 @@ final class NodeProcess {
 
     void resume() {
         isolated = false;
-        tasks.setCut(false);
+        taskStore.setCut(false);
         store.reconnect();
         port.restore();
-        if (paused.complete(null)) {
+        if (endOfPause.complete(null)) {
             context.getBean(Supervisor.class).start();
         }
     }
@@ -164,12 +164,12 @@ final class NodeProcess {
                 return;
             }
             dead = true;
-            tasks.kill();
+            taskStore.kill();
             // Close the link first. Otherwise the node could still report the loss of its mastership to a caller.
             port.close();
             store.disconnect();
         }
-        paused.complete(null);
+        endOfPause.complete(null);
         calls.forEach(this::fail);
         Thread end = new Thread(this::close, "end of " + id);
         end.setDaemon(true);
@@ -202,7 +202,7 @@ final class NodeProcess {
 
     private void releaseWorker() {
         try {
-            tasks.releaseWorker();
+            taskStore.releaseWorker();
         } catch (RuntimeException e) {
             log.warn("The lease of node {} could not be released and has to expire: {}", id, e.toString());
         }

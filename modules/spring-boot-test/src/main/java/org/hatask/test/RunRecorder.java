@@ -29,10 +29,10 @@ final class RunRecorder {
     private final List<FatalRun> fatalRuns = new CopyOnWriteArrayList<>();
 
     /** The futures that complete when a called task starts, by task id. */
-    private final Map<String, CompletableFuture<?>> awaited = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<?>> startSignalsByTaskId = new ConcurrentHashMap<>();
 
     /** The future that completes when a task called by the current thread starts. */
-    private final ThreadLocal<@Nullable CompletableFuture<?>> caller = new ThreadLocal<>();
+    private final ThreadLocal<@Nullable CompletableFuture<?>> callerStartSignal = new ThreadLocal<>();
 
     /** The task names of all nodes that were ever started. */
     private final Set<String> taskNames = new ConcurrentSkipListSet<>();
@@ -73,11 +73,11 @@ final class RunRecorder {
             throw new AssertionError("No node was killed, because no node has started " + killAfterTasks
                     + " since killAfter(). Call the task through its bean and wait for it.");
         }
-        for (FatalRun last : fatalRuns) {
-            if (last.nodeRuns()) {
+        for (FatalRun fatalRun : fatalRuns) {
+            if (fatalRun.isNodeAlive()) {
                 throw new AssertionError(
-                        "Node " + last.run().node() + " was not killed, because "
-                                + last.run().task()
+                        "Node " + fatalRun.run().node() + " was not killed, because "
+                                + fatalRun.run().task()
                                 + " has not finished there. Wait for the task, or use kill() to kill the node during the task.");
             }
         }
@@ -85,7 +85,7 @@ final class RunRecorder {
 
     /** Completes the future when a task that the current thread calls later is started. */
     void notifyOnStart(CompletableFuture<?> startSignal) {
-        caller.set(startSignal);
+        callerStartSignal.set(startSignal);
     }
 
     /**
@@ -97,9 +97,9 @@ final class RunRecorder {
         return new TaskObserver() {
             @Override
             public CallObserver callStarted(TaskDefinition task, String taskId) {
-                CompletableFuture<?> startSignal = caller.get();
+                CompletableFuture<?> startSignal = callerStartSignal.get();
                 if (startSignal != null) {
-                    awaited.put(taskId, startSignal);
+                    startSignalsByTaskId.put(taskId, startSignal);
                 }
                 return CallObserver.NONE;
             }
@@ -111,7 +111,7 @@ final class RunRecorder {
                 TaskObserver.RunObserver observed =
                         killAfterTasks.remove(task) ? newFatalRun(run, process) : TaskObserver.RunObserver.NONE;
                 allRuns.add(run);
-                CompletableFuture<?> startSignal = awaited.remove(attempt.taskId());
+                CompletableFuture<?> startSignal = startSignalsByTaskId.remove(attempt.taskId());
                 if (startSignal != null) {
                     startSignal.complete(null);
                 }
@@ -121,15 +121,15 @@ final class RunRecorder {
     }
 
     private FatalRun newFatalRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process) {
-        FatalRun last = new FatalRun(run, process);
-        fatalRuns.add(last);
-        return last;
+        FatalRun fatalRun = new FatalRun(run, process);
+        fatalRuns.add(fatalRun);
+        return fatalRun;
     }
 
     private record FatalRun(HaTestCluster.Run run, CompletableFuture<NodeProcess> process)
             implements TaskObserver.RunObserver {
 
-        boolean nodeRuns() {
+        boolean isNodeAlive() {
             return process.isDone() && !process.join().isDead();
         }
 

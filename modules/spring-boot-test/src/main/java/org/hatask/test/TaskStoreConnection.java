@@ -17,18 +17,18 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
-    private static final Set<String> LOCAL =
+    private static final Set<String> LOCAL_METHODS =
             Set.of("fits", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
 
     private final MovableClock clock;
 
     /** Receives the requests of a killed node, whose threads cannot be stopped at once. Null while the node lives. */
-    private volatile @Nullable TaskStore discardedStore;
+    private volatile @Nullable TaskStore storeAfterKill;
 
     private volatile boolean isCutOff;
 
     /** Releases the node's latest registration as a worker. */
-    private volatile Runnable release = () -> {};
+    private volatile Runnable releaseRegistration = () -> {};
 
     TaskStoreConnection(MovableClock clock) {
         this.clock = clock;
@@ -54,18 +54,18 @@ final class TaskStoreConnection implements BeanPostProcessor {
                 (proxy, method, arguments) -> invoke(store, method, arguments));
     }
 
-    void setCut(boolean now) {
-        isCutOff = now;
+    void setCut(boolean cutOff) {
+        isCutOff = cutOff;
     }
 
     /** Discards all later writes of the node. */
     void kill() {
-        discardedStore = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
+        storeAfterKill = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
     }
 
     /** Ends the lease of a killed node, which would otherwise have to expire. */
     void releaseWorker() {
-        release.run();
+        releaseRegistration.run();
     }
 
     private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
@@ -76,12 +76,12 @@ final class TaskStoreConnection implements BeanPostProcessor {
         if (method.getName().equals("isShared")) {
             return true; // The nodes of a test share even a memory store.
         }
-        TaskStore afterKill = discardedStore;
-        if (afterKill == null && isCutOff && !LOCAL.contains(method.getName())) {
+        TaskStore afterKill = storeAfterKill;
+        if (afterKill == null && isCutOff && !LOCAL_METHODS.contains(method.getName())) {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
         }
         if (afterKill == null && method.getName().equals("register") && arguments != null) {
-            release = () -> store.release(String.valueOf(arguments[0]));
+            releaseRegistration = () -> store.release(String.valueOf(arguments[0]));
         }
         try {
             return method.invoke(afterKill != null ? afterKill : store, arguments);
