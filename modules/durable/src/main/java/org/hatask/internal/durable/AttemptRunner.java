@@ -75,7 +75,7 @@ final class AttemptRunner {
     private final ChangeWriter startWriter;
     private final ChangeWriter changeWriter;
     private final LongAdder supersededOutcomes = new LongAdder();
-    private final AtomicReference<StopReason> stopping = new AtomicReference<>(StopReason.NONE);
+    private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
 
     /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
@@ -277,7 +277,7 @@ final class AttemptRunner {
      */
     private UnaryOperator<TaskRecord> finalStep(
             ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
-        if (stopping.get() != StopReason.NONE
+        if (stopReason.get() != StopReason.NONE
                 && outcome instanceof Outcome.Failed failed
                 && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
             failedByShutdown.add(claimed.task().name());
@@ -286,7 +286,7 @@ final class AttemptRunner {
         }
         boolean interrupted = outcome instanceof Outcome.Cancelled
                 || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
-        if (interrupted && stopping.get() == StopReason.ENGINE_FAILURE) {
+        if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
             return rules.lostStep("The HA engine of the executing node failed.");
         }
         if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
@@ -388,14 +388,14 @@ final class AttemptRunner {
      * does not count towards the poison limit, even if no other node noticed the shutdown.
      */
     void recordShutdown() {
-        stopping.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
+        stopReason.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
         claimedTasks.all().forEach(this::excuseIfShuttingDown);
     }
 
     private void excuseIfShuttingDown(ClaimedTask claimed) {
         Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
-        if (stopping.get() == StopReason.SHUTDOWN && attempt != null && !executor.isExitingJvm(attempt)) {
+        if (stopReason.get() == StopReason.SHUTDOWN && attempt != null && !executor.isExitingJvm(attempt)) {
             int number = claimed.record().attempt();
             writeInBackground(claimed, record -> Transitions.excuseAttempt(record, number));
         }
@@ -403,7 +403,7 @@ final class AttemptRunner {
 
     /** Records that the engine has failed. Attempts that are interrupted from now on are stored as lost, as if this node had died. */
     void onEngineFailure() {
-        stopping.compareAndSet(StopReason.NONE, StopReason.ENGINE_FAILURE);
+        stopReason.compareAndSet(StopReason.NONE, StopReason.ENGINE_FAILURE);
     }
 
     void writeProgress() {

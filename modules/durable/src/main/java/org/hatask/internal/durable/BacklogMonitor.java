@@ -27,7 +27,7 @@ final class BacklogMonitor {
     private final TaskStore store;
     private final ClusterState cluster;
     private final Mastership mastership;
-    private final Set<TaskVariant> logged = new HashSet<>();
+    private final Set<TaskVariant> loggedVariants = new HashSet<>();
     private volatile Set<String> pausedNames = Set.of();
     private volatile Map<String, Long> paused = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
@@ -86,8 +86,10 @@ final class BacklogMonitor {
         names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
         unrunnable = isMaster ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
         Set<TaskVariant> variants = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
-        logged.removeIf(kind -> logIfResolved(kind, variants, isMaster));
-        unrunnable.stream().filter(tasks -> logged.add(TaskVariant.of(tasks))).forEach(BacklogMonitor::logUnrunnable);
+        loggedVariants.removeIf(kind -> logIfResolved(kind, variants, isMaster));
+        unrunnable.stream()
+                .filter(tasks -> loggedVariants.add(TaskVariant.of(tasks)))
+                .forEach(BacklogMonitor::logUnrunnable);
     }
 
     /** Returns whether the warning no longer applies. Only the master logs this, because a demoted node no longer checks the tasks. */

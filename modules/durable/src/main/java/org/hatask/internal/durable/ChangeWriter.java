@@ -68,7 +68,7 @@ final class ChangeWriter implements AutoCloseable {
     private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
     /** A change stays in this queue until its result is set, so an error on the writer's thread loses no change. */
-    private final Queue<PendingChange> pending = new ConcurrentLinkedQueue<>();
+    private final Queue<PendingChange> pendingChanges = new ConcurrentLinkedQueue<>();
 
     private final Semaphore wakeUps = new Semaphore(0);
     private long successfulWrites;
@@ -121,7 +121,7 @@ final class ChangeWriter implements AutoCloseable {
      */
     CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
         PendingChange change = new PendingChange(claimed, step);
-        pending.add(change);
+        pendingChanges.add(change);
         wakeUps.release();
         if (state.get() == WriterState.STOPPED) {
             complete(change, WriteResult.TOO_LATE);
@@ -130,7 +130,7 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void run() {
-        while (!Thread.interrupted() && (state.get() == WriterState.OPEN || !pending.isEmpty())) {
+        while (!Thread.interrupted() && (state.get() == WriterState.OPEN || !pendingChanges.isEmpty())) {
             try {
                 HeapGuard.awaitAvailable();
                 writeNextBatch();
@@ -143,13 +143,13 @@ final class ChangeWriter implements AutoCloseable {
             }
         }
         state.set(WriterState.STOPPED);
-        if (!pending.isEmpty()) {
+        if (!pendingChanges.isEmpty()) {
             log.warn(
                     "{} state changes of durable tasks were not written before this node stopped; other nodes "
                             + "recover these tasks. A task whose outcome was not written may run again",
-                    pending.size());
+                    pendingChanges.size());
         }
-        pending.forEach(change -> complete(change, WriteResult.TOO_LATE));
+        pendingChanges.forEach(change -> complete(change, WriteResult.TOO_LATE));
     }
 
     /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
@@ -171,7 +171,7 @@ final class ChangeWriter implements AutoCloseable {
             if (backoffMillis == 0) {
                 log.warn(
                         "{} state changes of durable tasks could not be written to the task store; retrying: {}",
-                        pending.size(),
+                        pendingChanges.size(),
                         e.getMessage());
             }
             backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
@@ -198,7 +198,7 @@ final class ChangeWriter implements AutoCloseable {
         PendingChange single = null;
         long now = System.nanoTime();
         long shortestDelay = state.get() == WriterState.OPEN ? 1 : Long.MAX_VALUE;
-        for (PendingChange change : pending) {
+        for (PendingChange change : pendingChanges) {
             if (!seen.add(change.claimed)) {
                 continue;
             }
@@ -297,13 +297,13 @@ final class ChangeWriter implements AutoCloseable {
     private void complete(PendingChange change, WriteResult result) {
         HeapGuard.awaitAvailable();
         change.result.complete(result);
-        pending.remove(change);
+        pendingChanges.remove(change);
     }
 
     private void fail(PendingChange change, Throwable error) {
         HeapGuard.awaitAvailable();
         change.result.completeExceptionally(error);
-        pending.remove(change);
+        pendingChanges.remove(change);
     }
 
     /**

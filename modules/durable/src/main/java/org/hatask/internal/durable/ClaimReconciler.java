@@ -27,7 +27,7 @@ record ClaimReconciler(
             return;
         }
         // Read first, so that the records are at least as new.
-        List<ClaimedTask> unrecorded = claimedTasks.unrecorded();
+        List<ClaimedTask> unrecorded = claimedTasks.unrecordedTasks();
         List<TaskRecord> records = store.heldBy(worker);
         for (TaskRecord record : records) {
             List<ClaimedTask> claimed = claimedTasks.all().stream()
@@ -81,7 +81,7 @@ record ClaimReconciler(
      * response to the claim was lost and the attempt never started.
      */
     private void recoverOrphan(TaskRecord record) {
-        boolean executed = claimedTasks.unrecorded().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
+        boolean executed = claimedTasks.unrecordedTasks().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
         TaskRecord recovered = executed
                 ? Transitions.markOutcomeUnknown(record, store.now(), "The executing node could not store the outcome.")
                 : Transitions.release(record, store.now());

@@ -37,7 +37,7 @@ final class ClaimedTasks {
     /**
      * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
      */
-    private final Set<ClaimedTask> unrecorded = new LinkedHashSet<>();
+    private final Set<ClaimedTask> unrecordedTasks = new LinkedHashSet<>();
 
     private Map<String, Integer> freedSlots = new HashMap<>();
     private CompletableFuture<Void> empty = CompletableFuture.completedFuture(null);
@@ -119,7 +119,7 @@ final class ClaimedTasks {
         claimed.moveTo(ClaimState.DONE);
         tasks.remove(claimed);
         if (!written && claimed.attempt() != null) {
-            unrecorded.add(claimed);
+            unrecordedTasks.add(claimed);
         }
         if (tasks.isEmpty()) {
             empty.complete(null);
@@ -142,12 +142,12 @@ final class ClaimedTasks {
     }
 
     /** Returns the tasks that ran here and whose outcome was not written, until {@link ClaimReconciler} has handled them. */
-    synchronized List<ClaimedTask> unrecorded() {
-        return List.copyOf(unrecorded);
+    synchronized List<ClaimedTask> unrecordedTasks() {
+        return List.copyOf(unrecordedTasks);
     }
 
     synchronized void markReconciled(ClaimedTask claimed) {
-        unrecorded.remove(claimed);
+        unrecordedTasks.remove(claimed);
     }
 
     /**

@@ -50,7 +50,7 @@ final class DeclaredSchedules {
     private final ClusterState cluster;
     private final Schedules schedules;
     private final Schedules.TaskUpdater updater;
-    private final List<TaskDefinition> declared;
+    private final List<TaskDefinition> declaredTasks;
 
     /** The ids of the records that a round reads, by task name. */
     private final Map<String, String> ids = new HashMap<>();
@@ -73,7 +73,7 @@ final class DeclaredSchedules {
         this.cluster = cluster;
         this.schedules = schedules;
         this.updater = updater;
-        this.declared = registry.all().stream()
+        this.declaredTasks = registry.all().stream()
                 .filter(task -> declares && task.hasStorableSchedule())
                 .toList();
     }
@@ -91,7 +91,7 @@ final class DeclaredSchedules {
     /** Runs one round. */
     void reconcile() {
         records.clear();
-        if (ids.isEmpty() && declared.isEmpty()) {
+        if (ids.isEmpty() && declaredTasks.isEmpty()) {
             reconciled = true;
             return;
         }
@@ -105,7 +105,7 @@ final class DeclaredSchedules {
         }
         TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
         Set<String> own = new HashSet<>();
-        declared.forEach(task -> steps.run(() -> own.add(reconcile(task))));
+        declaredTasks.forEach(task -> steps.run(() -> own.add(reconcile(task))));
         for (TaskRecord record : List.copyOf(records.values())) {
             if (!own.contains(record.task())) {
                 steps.run(() -> retire(record));

@@ -31,7 +31,7 @@ final class DurableRuntime {
     final ResultPoller results;
     final WaitingParents parents;
     final Schedules schedules;
-    final DeclaredSchedules declared;
+    final DeclaredSchedules declaredSchedules;
     final BacklogMonitor backlog;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
@@ -66,7 +66,8 @@ final class DurableRuntime {
         supervisor =
                 new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, worker::wake);
         backlog = new BacklogMonitor(store, cluster, parts.mastership());
-        declared = new DeclaredSchedules(store, registry, cluster, schedules, manager::change, parts.schedules());
+        declaredSchedules =
+                new DeclaredSchedules(store, registry, cluster, schedules, manager::change, parts.schedules());
         longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
         parents =
                 new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
@@ -98,7 +99,8 @@ final class DurableRuntime {
                 .scheduleEvery(MONITOR_INTERVAL);
 
         if (store.isShared()) {
-            new VersionMonitor(store, registry, cluster, declared, backlog::names).start(newScheduler(1), storeMonitor);
+            new VersionMonitor(store, registry, cluster, declaredSchedules, backlog::names)
+                    .start(newScheduler(1), storeMonitor);
         }
     }
 

@@ -369,7 +369,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String key = record.key();
         return key == null
                 ? record
-                : manager.find(record.task(), key).orElseGet(() -> Transaction.firstWithKey(record));
+                : manager.find(record.task(), key).orElseGet(() -> Transaction.registerUnlessDuplicate(record));
     }
 
     private static PreparedSubmission asPrepared(TaskSubmission submission) {

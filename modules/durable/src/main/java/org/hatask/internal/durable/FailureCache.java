@@ -23,14 +23,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailureCache {
 
-    private final Map<String, TaskFailures> unrecorded = new ConcurrentHashMap<>();
-    private volatile List<TaskFailures> stored = List.of();
+    private final Map<String, TaskFailures> failuresWithoutRecord = new ConcurrentHashMap<>();
+    private volatile List<TaskFailures> storedFailures = List.of();
 
     /** The message of the newest failure of each name, so that its record is read only once. */
     private Map<FailedRun, String> errors = Map.of();
 
     List<TaskFailures> failures() {
-        return Stream.concat(stored.stream(), unrecorded.values().stream()).toList();
+        return Stream.concat(storedFailures.stream(), failuresWithoutRecord.values().stream())
+                .toList();
     }
 
     synchronized void refresh(TaskStore store) {
@@ -46,7 +47,7 @@ final class FailureCache {
             found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error));
         });
         errors = current;
-        stored = List.copyOf(found);
+        storedFailures = List.copyOf(found);
     }
 
     private static String readError(TaskStore store, FailedRun run) {
@@ -64,8 +65,8 @@ final class FailureCache {
      */
     boolean recordOutcome(String task, @Nullable Throwable error) {
         return (error == null
-                        ? unrecorded.remove(task)
-                        : unrecorded.put(task, new TaskFailures(task, 1, Instant.now(), error.toString())))
+                        ? failuresWithoutRecord.remove(task)
+                        : failuresWithoutRecord.put(task, new TaskFailures(task, 1, Instant.now(), error.toString())))
                 != null;
     }
 }

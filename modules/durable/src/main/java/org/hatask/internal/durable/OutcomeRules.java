@@ -33,7 +33,8 @@ final class OutcomeRules {
     /** The delay after a fence rejection, which gives the former master time to detect its demotion. */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
-    private static final String FENCED = "The fence rejected the attempt, because the epoch of the master was stale.";
+    private static final String FENCED_MESSAGE =
+            "The fence rejected the attempt, because the epoch of the master was stale.";
 
     private final TaskStore store;
     private final ArgumentCodec codec;
@@ -71,7 +72,7 @@ final class OutcomeRules {
             UnaryOperator<TaskRecord> failure = failureStep(task, failed);
             return record -> isFirstFenceRefusal(record, failed)
                     ? Transitions.delayRerunUntil(
-                            Transitions.markInterrupted(record, store.now(), FENCED),
+                            Transitions.markInterrupted(record, store.now(), FENCED_MESSAGE),
                             store.now().plus(DEMOTION_DELAY))
                     : failure.apply(record);
         }
@@ -107,7 +108,8 @@ final class OutcomeRules {
         return record.epoch() != 0
                 && failed.isCausedBy(StaleEpochException.class)
                 && record.attempts().stream()
-                        .noneMatch(earlier -> earlier.epoch() == record.epoch() && FENCED.equals(earlier.error()));
+                        .noneMatch(
+                                earlier -> earlier.epoch() == record.epoch() && FENCED_MESSAGE.equals(earlier.error()));
     }
 
     /** Returns the transition for a lost attempt, which counts towards the poison limit. */

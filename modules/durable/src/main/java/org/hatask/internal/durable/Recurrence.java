@@ -62,7 +62,7 @@ public record Recurrence(
     private static final HaSchedule.Totals NO_RUNS = new HaSchedule.Totals(0, 0, 0, null);
 
     /** Caches parsed rules, so that a rule is not parsed on each access. The garbage collector removes the entries. */
-    private static final Map<StoredRecurrence, Optional<Recurrence>> PARSED =
+    private static final Map<StoredRecurrence, Optional<Recurrence>> PARSE_CACHE =
             new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
     /** Limits the work of counting missed times. */
@@ -168,13 +168,13 @@ public record Recurrence(
         StoredRecurrence stored = task.recurrence();
         return stored == null
                 ? null
-                : PARSED.computeIfAbsent(stored, TaskJson::readRecurrence).orElse(null);
+                : PARSE_CACHE.computeIfAbsent(stored, TaskJson::readRecurrence).orElse(null);
     }
 
     /** Returns the form that a {@link TaskRecord} holds. */
     public StoredRecurrence toStored() {
         StoredRecurrence stored = new StoredRecurrence(TaskJson.writeRule(this), arguments);
-        PARSED.put(stored, Optional.of(this));
+        PARSE_CACHE.put(stored, Optional.of(this));
         return stored;
     }
 

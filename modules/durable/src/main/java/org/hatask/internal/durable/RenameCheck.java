@@ -29,10 +29,10 @@ final class RenameCheck {
 
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final Set<String> reported = new HashSet<>();
+    private final Set<String> reportedNames = new HashSet<>();
 
     /** Tasks that were submitted before this time come from other nodes. */
-    private @Nullable Instant started;
+    private @Nullable Instant firstCheckTime;
 
     RenameCheck(TaskStore store, TaskRegistry registry) {
         this.store = store;
@@ -40,8 +40,8 @@ final class RenameCheck {
     }
 
     void check(List<WaitingTasks> waiting, List<Node> members) {
-        if (started == null) {
-            started = store.now();
+        if (firstCheckTime == null) {
+            firstCheckTime = store.now();
         }
         Map<String, Integer> signatures = new TreeMap<>();
         waiting.stream()
@@ -49,7 +49,7 @@ final class RenameCheck {
                 .forEach(kind -> signatures.put(kind.task(), kind.signature().hashCode()));
         members.stream().map(Node::tasks).filter(Objects::nonNull).forEach(signatures::putAll);
         signatures.forEach((name, signature) -> {
-            if (registry.find(name).isEmpty() && !reported.contains(name)) {
+            if (registry.find(name).isEmpty() && !reportedNames.contains(name)) {
                 check(name, signature, members);
             }
         });
@@ -66,7 +66,7 @@ final class RenameCheck {
                         similarity(task, oldName, signature, schedule) > 0 && isNew(task, oldName, stored, members))
                 .max(Comparator.comparingInt(task -> similarity(task, oldName, signature, schedule)))
                 .ifPresent(task -> {
-                    reported.add(oldName);
+                    reportedNames.add(oldName);
                     log.warn(
                             "Task {} may be task {} under a new name. {}. If it was renamed,"
                                     + " add formerNames = \"{}\" to its @HaTask",
@@ -110,7 +110,7 @@ final class RenameCheck {
         Instant since = oldNodes.stream()
                 .map(node -> schedule != null ? schedule.submittedAt() : node.startedAt())
                 .min(Comparator.naturalOrder())
-                .orElse(Objects.requireNonNull(started));
+                .orElse(Objects.requireNonNull(firstCheckTime));
         return task.names().stream().noneMatch(name -> wasStoredBefore(name, since));
     }
 

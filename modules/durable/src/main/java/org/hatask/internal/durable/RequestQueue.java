@@ -25,7 +25,7 @@ public final class RequestQueue {
 
     private final Semaphore callers = new Semaphore(CAPACITY);
     private final Semaphore turn = new Semaphore(1, true);
-    private final Map<Object, CompletableFuture<?>> waiting = new ConcurrentHashMap<>();
+    private final Map<Object, CompletableFuture<?>> waitingRequests = new ConcurrentHashMap<>();
 
     /** Creates an empty queue. */
     public RequestQueue() {}
@@ -43,7 +43,7 @@ public final class RequestQueue {
         }
         try {
             CompletableFuture<T> own = new CompletableFuture<>();
-            CompletableFuture<T> shared = (CompletableFuture<T>) waiting.putIfAbsent(key, own);
+            CompletableFuture<T> shared = (CompletableFuture<T>) waitingRequests.putIfAbsent(key, own);
             return shared == null ? runInTurn(key, request, own) : shared.join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
@@ -77,7 +77,7 @@ public final class RequestQueue {
             Thread.currentThread().interrupt();
             throw rejection("the thread was interrupted", e);
         } finally {
-            waiting.remove(key);
+            waitingRequests.remove(key);
         }
     }
 

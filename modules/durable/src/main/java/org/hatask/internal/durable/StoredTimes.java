@@ -6,7 +6,7 @@ import java.time.temporal.ChronoUnit;
 /** Restricts instants to the range and precision that every store supports. */
 final class StoredTimes {
 
-    private static final Instant LAST = Instant.parse("9999-12-31T23:59:59.999Z");
+    private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T23:59:59.999Z");
 
     private StoredTimes() {}
 
@@ -16,7 +16,7 @@ final class StoredTimes {
      * @throws IllegalArgumentException if the time is before 1970 or after 9999, because arithmetic with such a time could overflow
      */
     static Instant normalize(Instant time) {
-        if (time.isBefore(Instant.EPOCH) || time.isAfter(LAST)) {
+        if (time.isBefore(Instant.EPOCH) || time.isAfter(MAX_INSTANT)) {
             throw new IllegalArgumentException("The time " + time + " is not between 1970 and 9999");
         }
         return time.truncatedTo(ChronoUnit.MILLIS);

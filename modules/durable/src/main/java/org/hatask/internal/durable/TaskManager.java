@@ -125,7 +125,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
      * there is nothing to store.
      */
     public boolean hasStoredSchedules() {
-        return runtime.map(current -> !storesSchedules() || current.declared.hasReconciled())
+        return runtime.map(current -> !storesSchedules() || current.declaredSchedules.hasReconciled())
                 .orElse(true);
     }
 

@@ -53,10 +53,10 @@ final class TaskSupervisor implements ClusterListener {
     private final LongSupplier nanoTime;
     private final Consumer<TaskReassignedEvent> onReassigned;
     private final Runnable wakePoller;
-    private final Set<String> departed = ConcurrentHashMap.newKeySet();
+    private final Set<String> departedIncarnations = ConcurrentHashMap.newKeySet();
 
-    /** The incarnations whose process has died. Unlike those in {@link #departed}, they may still be members. */
-    private final Set<String> dead = ConcurrentHashMap.newKeySet();
+    /** The incarnations whose process has died. Unlike those in {@link #departedIncarnations}, they may still be members. */
+    private final Set<String> deadIncarnations = ConcurrentHashMap.newKeySet();
 
     /**
      * The incarnations that may only be disconnected and still run their tasks, with the {@code nanoTime} at which they left the cluster.
@@ -93,16 +93,16 @@ final class TaskSupervisor implements ClusterListener {
             // A draining node releases its tasks itself. This node never treats itself as departed.
             if (node.state() != NodeState.DRAINING && after.membersAndSelf().noneMatch(node::isSameProcessAs)) {
                 possiblyCutOff.put(node.incarnation(), nanoTime.getAsLong());
-                departed.add(node.incarnation());
+                departedIncarnations.add(node.incarnation());
             }
         }
-        after.members().forEach(node -> departed.remove(node.incarnation()));
+        after.members().forEach(node -> departedIncarnations.remove(node.incarnation()));
     }
 
     /** Makes the next round recover the tasks of this incarnation. Does not block. */
     void onProcessDied(String incarnation) {
         possiblyCutOff.remove(incarnation);
-        dead.add(incarnation);
+        deadIncarnations.add(incarnation);
     }
 
     /** Runs one round: removes the workers of lost nodes, and recovers their tasks. */
@@ -111,9 +111,9 @@ final class TaskSupervisor implements ClusterListener {
             return;
         }
         IndependentSteps steps = new IndependentSteps();
-        boolean anyDied = !dead.isEmpty();
-        steps.run(() -> releaseWorkers(dead, "has died"));
-        steps.run(() -> releaseWorkers(departed, "has left the cluster"));
+        boolean anyDied = !deadIncarnations.isEmpty();
+        steps.run(() -> releaseWorkers(deadIncarnations, "has died"));
+        steps.run(() -> releaseWorkers(departedIncarnations, "has left the cluster"));
         steps.run(this::expireLeases);
         steps.run(() -> {
             // After a death, another node may have been first to release tasks that only this node can run.

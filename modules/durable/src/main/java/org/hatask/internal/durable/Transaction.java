@@ -86,8 +86,8 @@ public final class Transaction {
      * Returns the task with the same name and idempotency key that already waits for the commit of the open
      * transaction. If there is none, registers and returns the given task.
      */
-    static TaskRecord firstWithKey(TaskRecord task) {
-        return TransactionScope.firstWithKey(task);
+    static TaskRecord registerUnlessDuplicate(TaskRecord task) {
+        return TransactionScope.registerUnlessDuplicate(task);
     }
 
     static RuntimeException rollbackException(String change) {

@@ -36,13 +36,13 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 public final class TransactionScope implements TransactionSynchronization {
 
     /** The methods in which Spring runs the callbacks of a completed transaction. */
-    private static final Set<String> AFTER_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
+    private static final Set<String> AFTER_COMPLETION_METHODS = Set.of("invokeAfterCommit", "invokeAfterCompletion");
 
     /** The methods in which Spring only logs the exception of a callback. */
     private static final Set<String> SWALLOWING_METHODS = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
-    private final @Nullable Set<Object> resources;
+    private final @Nullable Set<Object> resourceKeys;
 
     private final List<Consumer<Completion>> actions = new ArrayList<>();
 
@@ -53,7 +53,7 @@ public final class TransactionScope implements TransactionSynchronization {
     private final Map<Object, Integer> savepoints = new IdentityHashMap<>(2);
 
     /** The tasks that wait for the commit, by name and idempotency key. */
-    private final Map<List<String>, TaskRecord> keys = new HashMap<>();
+    private final Map<List<String>, TaskRecord> tasksByIdempotencyKey = new HashMap<>();
 
     private boolean committed;
 
@@ -61,7 +61,7 @@ public final class TransactionScope implements TransactionSynchronization {
      * Whether a write used the connection of an enclosing transaction of another transaction manager. That write can
      * still be committed after this transaction rolls back, so the actions then receive UNKNOWN instead of ROLLED_BACK.
      */
-    private boolean joinedEnclosing;
+    private boolean wroteInEnclosingTransaction;
 
     /** The exception with which the commit must fail; null if the transaction may commit. */
     private @Nullable RuntimeException veto;
@@ -70,7 +70,7 @@ public final class TransactionScope implements TransactionSynchronization {
     private @Nullable RuntimeException failureAfterCommit;
 
     private TransactionScope(@Nullable Set<Object> resources) {
-        this.resources = resources;
+        this.resourceKeys = resources;
     }
 
     /** Creates the scope of a transaction that has just started and has bound the resources with these keys. */
@@ -117,14 +117,15 @@ public final class TransactionScope implements TransactionSynchronization {
      */
     public static boolean isWritable(Object resourceKey) {
         TransactionScope scope = current();
-        if (scope != null && scope.resources != null) {
+        if (scope != null && scope.resourceKeys != null) {
             // A resource that this transaction has not bound belongs to an enclosing transaction. The commit and the
             // read-only flag of this transaction say nothing about such a resource.
-            return scope.resources.contains(resourceKey)
+            return scope.resourceKeys.contains(resourceKey)
                     ? !scope.committed && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-                    : !isCalledFrom(AFTER_METHODS);
+                    : !isCalledFrom(AFTER_COMPLETION_METHODS);
         }
-        return !TransactionSynchronizationManager.isCurrentTransactionReadOnly() && !isCalledFrom(AFTER_METHODS);
+        return !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+                && !isCalledFrom(AFTER_COMPLETION_METHODS);
     }
 
     /**
@@ -132,8 +133,8 @@ public final class TransactionScope implements TransactionSynchronization {
      */
     public static void recordWrite(Object resourceKey) {
         TransactionScope scope = current();
-        if (scope != null && scope.resources != null && !scope.resources.contains(resourceKey)) {
-            scope.joinedEnclosing = true;
+        if (scope != null && scope.resourceKeys != null && !scope.resourceKeys.contains(resourceKey)) {
+            scope.wroteInEnclosingTransaction = true;
         }
     }
 
@@ -169,10 +170,10 @@ public final class TransactionScope implements TransactionSynchronization {
      * Returns the task with the same name and idempotency key that already waits for the commit. If there is none,
      * registers and returns the given task.
      */
-    static TaskRecord firstWithKey(TaskRecord task) {
+    static TaskRecord registerUnlessDuplicate(TaskRecord task) {
         TransactionScope scope = currentOrNew();
-        return scope.keys.computeIfAbsent(List.of(task.task(), String.valueOf(task.key())), key -> {
-            scope.actions.add(completion -> scope.keys.remove(key));
+        return scope.tasksByIdempotencyKey.computeIfAbsent(List.of(task.task(), String.valueOf(task.key())), key -> {
+            scope.actions.add(completion -> scope.tasksByIdempotencyKey.remove(key));
             return task;
         });
     }
@@ -206,7 +207,7 @@ public final class TransactionScope implements TransactionSynchronization {
     public void savepointRollback(Object savepoint) {
         int retained = savepoints.getOrDefault(savepoint, 0);
         savepoints.values().removeIf(size -> size > retained);
-        complete(retained, Completion.ROLLED_BACK);
+        runActions(retained, Completion.ROLLED_BACK);
     }
 
     @Override
@@ -219,7 +220,7 @@ public final class TransactionScope implements TransactionSynchronization {
     @Override
     public void afterCommit() {
         committed = true;
-        complete(0, Completion.COMMITTED);
+        runActions(0, Completion.COMMITTED);
     }
 
     /**
@@ -228,7 +229,7 @@ public final class TransactionScope implements TransactionSynchronization {
      */
     @Override
     public void afterCompletion(int status) {
-        complete(
+        runActions(
                 0,
                 switch (status) {
                     case STATUS_COMMITTED -> Completion.COMMITTED;
@@ -238,14 +239,16 @@ public final class TransactionScope implements TransactionSynchronization {
     }
 
     /** Runs and removes the actions from this index on. Index 0 selects all actions. */
-    private void complete(int fromIndex, Completion completion) {
+    private void runActions(int fromIndex, Completion completion) {
         List<Consumer<Completion>> waiting = actions.subList(fromIndex, actions.size());
         List<Consumer<Completion>> due = List.copyOf(waiting);
         waiting.clear();
         for (Consumer<Completion> action : due) {
             try {
                 action.accept(
-                        joinedEnclosing && completion == Completion.ROLLED_BACK ? Completion.UNKNOWN : completion);
+                        wroteInEnclosingTransaction && completion == Completion.ROLLED_BACK
+                                ? Completion.UNKNOWN
+                                : completion);
             } catch (RuntimeException e) {
                 // The action has logged the failure. The remaining actions must still run.
                 if (failureAfterCommit == null) {

@@ -28,12 +28,12 @@ final class VersionMonitor {
     private final TaskStore store;
     private final TaskRegistry registry;
     private final ClusterState cluster;
-    private final DeclaredSchedules declared;
+    private final DeclaredSchedules declaredSchedules;
     private final Supplier<Set<String>> waitingNames;
     private final RenameCheck renames;
 
-    private boolean searched;
-    private boolean searchedAsMember;
+    private boolean hasSearched;
+    private boolean hasSearchedAsMember;
 
     /** The names that other members had at the last search. */
     private Set<String> otherNames = Set.of();
@@ -48,7 +48,7 @@ final class VersionMonitor {
         this.store = store;
         this.registry = registry;
         this.cluster = cluster;
-        this.declared = declared;
+        this.declaredSchedules = declared;
         this.waitingNames = waitingNames;
         this.renames = new RenameCheck(store, registry);
     }
@@ -71,14 +71,14 @@ final class VersionMonitor {
 
     private void runRound() {
         ClusterView view = cluster.view();
-        if (!searched || !searchedAsMember && view.isJoined()) {
+        if (!hasSearched || !hasSearchedAsMember && view.isJoined()) {
             List<WaitingTasks> waiting = store.waiting();
             renames.check(waiting, view.members());
-            waiting.forEach(kind -> declared.track(Set.of(kind.task())));
-            searched = true;
-            searchedAsMember = view.isJoined();
+            waiting.forEach(kind -> declaredSchedules.track(Set.of(kind.task())));
+            hasSearched = true;
+            hasSearchedAsMember = view.isJoined();
         }
-        declared.reconcile();
+        declaredSchedules.reconcile();
     }
 
     private void search() {
@@ -93,7 +93,7 @@ final class VersionMonitor {
         // name has left.
         current.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
         otherNames.stream().filter(name -> !current.contains(name)).forEach(names::add);
-        declared.track(names);
+        declaredSchedules.track(names);
         otherNames = current;
     }
 }

@@ -45,7 +45,7 @@ final class WaitingParents {
 
     private final Predicate<String> hasSlot;
     private final LongSupplier nanoTime;
-    private Set<TaskContext> stalled = Set.of();
+    private Set<TaskContext> stalledParents = Set.of();
     private long stalledSince;
 
     /** @param hasSlot whether a task of this name could start on this node now */
@@ -104,8 +104,8 @@ final class WaitingParents {
                 waits.values().stream().map(ChildWait::parent).collect(Collectors.toSet());
         Set<TaskContext> waiting = parents.isEmpty() ? Set.of() : executor.durableAttemptsIfAllWait(parents);
         long now = nanoTime.getAsLong();
-        if (waiting.isEmpty() || !waiting.equals(stalled)) {
-            stalled = waiting;
+        if (waiting.isEmpty() || !waiting.equals(stalledParents)) {
+            stalledParents = waiting;
             stalledSince = now;
         } else if (now - stalledSince >= GRACE_PERIOD.toNanos()) {
             stalledSince = now;
@@ -115,7 +115,7 @@ final class WaitingParents {
 
     private void failBlockedWaits() {
         List<String> ids = waits.values().stream()
-                .filter(wait -> stalled.contains(wait.parent()))
+                .filter(wait -> stalledParents.contains(wait.parent()))
                 .map(ChildWait::childId)
                 .distinct()
                 .limit(MAX_LOOKUPS)
@@ -127,7 +127,7 @@ final class WaitingParents {
                 .collect(Collectors.toMap(TaskRecord::id, child -> child, (first, second) -> first));
         waits.forEach((result, wait) -> {
             TaskRecord child = blocked.get(wait.childId());
-            if (child != null && stalled.contains(wait.parent())) {
+            if (child != null && stalledParents.contains(wait.parent())) {
                 dependencies.callbacks().execute(() -> result.completeExceptionally(deadlockException(wait, child)));
             }
         });

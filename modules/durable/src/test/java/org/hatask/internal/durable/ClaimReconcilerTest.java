@@ -34,7 +34,7 @@ class ClaimReconcilerTest {
         when(unrecorded.record()).thenReturn(running);
         when(unrecorded.isAttemptOf(any())).thenReturn(true);
         ClaimedTasks claimedTasks = mock();
-        when(claimedTasks.unrecorded()).thenReturn(List.of(unrecorded));
+        when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
 
         new ClaimReconciler(store, lease, claimedTasks, mock(), mock()).reconcile();
 

@@ -54,9 +54,9 @@ class ClaimedTasksTest {
         tasks.remove(first, false);
 
         assertThat(tasks.all()).containsExactly(second);
-        assertThat(tasks.unrecorded()).containsExactly(first);
+        assertThat(tasks.unrecordedTasks()).containsExactly(first);
         tasks.markReconciled(first);
-        assertThat(tasks.unrecorded()).isEmpty();
+        assertThat(tasks.unrecordedTasks()).isEmpty();
     }
 
     @Test

@@ -27,7 +27,7 @@ public final class ConnectionPool implements AutoCloseable {
     private final Semaphore permits;
 
     /** The most recently used connection is first. */
-    private final Deque<IdleConnection> idle = new ConcurrentLinkedDeque<>();
+    private final Deque<IdleConnection> idleConnections = new ConcurrentLinkedDeque<>();
 
     private volatile boolean closed;
 
@@ -61,7 +61,7 @@ public final class ConnectionPool implements AutoCloseable {
      * @param timeout limits the wait for a free connection, and each wait for a response from the database
      */
     public <T> T execute(Duration timeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
-        int needed = kind == BorrowPolicy.RESERVED && source.borrows() ? size : 1;
+        int needed = kind == BorrowPolicy.RESERVED && source.borrowsFromApplication() ? size : 1;
         DedicatedConnection connection = acquire(needed, timeout);
         boolean reusable = false;
         try {
@@ -82,8 +82,8 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /** Returns whether the connections are borrowed from the application's pool. */
-    public boolean borrows() {
-        return source.borrows();
+    public boolean borrowsFromApplication() {
+        return source.borrowsFromApplication();
     }
 
     private DedicatedConnection acquire(int needed, Duration timeout) throws SQLException {
@@ -114,7 +114,7 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     private DedicatedConnection idleOrNew() throws SQLException, InterruptedException {
-        IdleConnection newest = idle.pollFirst();
+        IdleConnection newest = idleConnections.pollFirst();
         if (newest == null) {
             return source.open();
         }
@@ -128,20 +128,20 @@ public final class ConnectionPool implements AutoCloseable {
     private void release(DedicatedConnection connection, boolean reusable) {
         if (!reusable) {
             connection.discard();
-            for (IdleConnection other = idle.poll(); other != null; other = idle.poll()) {
+            for (IdleConnection other = idleConnections.poll(); other != null; other = idleConnections.poll()) {
                 other.connection().discard();
             }
-        } else if (source.borrows() && (kind == BorrowPolicy.ON_DEMAND || !idle.isEmpty())) {
+        } else if (source.borrowsFromApplication() && (kind == BorrowPolicy.ON_DEMAND || !idleConnections.isEmpty())) {
             connection.close();
         } else {
-            idle.addFirst(new IdleConnection(connection, nanoTime.getAsLong()));
+            idleConnections.addFirst(new IdleConnection(connection, nanoTime.getAsLong()));
             closeSpare();
         }
     }
 
     private void closeSpare() {
-        for (IdleConnection spare : idle) {
-            if ((closed || isIdleFor(spare, CLOSE_SPARE_AFTER)) && idle.remove(spare)) {
+        for (IdleConnection spare : idleConnections) {
+            if ((closed || isIdleFor(spare, CLOSE_SPARE_AFTER)) && idleConnections.remove(spare)) {
                 spare.connection().close();
             }
         }

@@ -120,7 +120,7 @@ public final class ConnectionSource {
      * Returns whether connections are borrowed from the application's pool. Returns false until the first connection is
      * opened.
      */
-    public boolean borrows() {
+    public boolean borrowsFromApplication() {
         ConnectionRoute cached = route;
         return cached != null && cached.hikari() == null;
     }

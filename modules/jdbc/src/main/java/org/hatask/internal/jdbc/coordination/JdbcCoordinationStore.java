@@ -84,7 +84,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     /** Bounds the session ids, so that their sum fits into a {@code long}. */
     private static final long MAX_SESSION_ID = 1L << 48;
 
-    private static final CompletableFuture<Boolean> DONE = completedFuture(true);
+    private static final CompletableFuture<Boolean> COMPLETED_TRUE = completedFuture(true);
 
     private final JdbcCoordinationSettings settings;
     private final Loop loop;
@@ -324,7 +324,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             boolean same = probe.revision() == watches.contents().revision()
                     && probe.sessions()
                             == sessions.stream().mapToLong(Long::longValue).sum();
-            return same ? DONE : reload();
+            return same ? COMPLETED_TRUE : reload();
         });
     }
 
@@ -376,7 +376,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             return;
         }
         JdbcSession current = session;
-        CompletableFuture<Boolean> polled = current == null ? DONE : request(current, this::refresh, () -> false);
+        CompletableFuture<Boolean> polled =
+                current == null ? COMPLETED_TRUE : request(current, this::refresh, () -> false);
         polled.thenRun(() -> {
                     loop.schedule(pollDelay, this::poll);
                     pollDelay = Collections.min(List.of(pollDelay.multipliedBy(2), pollInterval()));
@@ -386,13 +387,13 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     private CompletableFuture<Boolean> renewIfDue(JdbcSession current) {
         if (current.age().compareTo(sessionTimeout().dividedBy(RENEWALS_PER_SESSION)) < 0) {
-            return DONE;
+            return COMPLETED_TRUE;
         }
         long sentNanos = loop.nanoTime();
         return execute(tables -> tables.renewSession(current.id())).thenCompose(renewedOk -> {
             if (renewedOk) {
                 current.recordRenewal(sentNanos);
-                return DONE;
+                return COMPLETED_TRUE;
             }
             return reload();
         });
@@ -433,7 +434,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             JdbcSession requester, Supplier<CompletableFuture<T>> request, Supplier<T> fallback) {
         CompletableFuture<T> response = new CompletableFuture<>();
         Runnable enqueue = () -> requests = requests.handle((done, error) -> true)
-                .thenCompose(next -> session == requester ? renewIfDue(requester) : DONE)
+                .thenCompose(next -> session == requester ? renewIfDue(requester) : COMPLETED_TRUE)
                 .thenCompose(next -> session == requester ? request.get() : completedFuture(fallback.get()))
                 .handle((value, error) ->
                         response.complete(error == null ? value : fallbackAfterFailure(error, fallback.get())))

@@ -50,10 +50,11 @@ final class FenceLock {
      * <p>This constant is the first key of the lock for the high half. The key is half of the hash of the fence name,
      * XOR ({@code #}) the table's object id, because two schemas may have tables of the same name.
      */
-    private static final String HIGH_KEY = ":nameHigh # CAST(CAST(CAST('{table}' AS REGCLASS) AS OID) AS INT)";
+    private static final String HIGH_HALF_LOCK_KEY =
+            ":nameHigh # CAST(CAST(CAST('{table}' AS REGCLASS) AS OID) AS INT)";
 
     /** The first key of the lock for the low half of the epoch. */
-    private static final String LOW_KEY = HIGH_KEY.replace(":nameHigh", ":nameLow");
+    private static final String LOW_HALF_LOCK_KEY = HIGH_HALF_LOCK_KEY.replace(":nameHigh", ":nameLow");
 
     /**
      * An SQL condition that is always true. Its side effect is to take the two advisory locks, before the row lock.
@@ -61,7 +62,7 @@ final class FenceLock {
     private static final String PUBLISH_IN_POSTGRESQL = """
             (SELECT CAST(pg_try_advisory_xact_lock_shared(%s, :epochHigh) AS INT)
                   + CAST(pg_try_advisory_xact_lock_shared(%s, :epochLow) AS INT)) >= 0
-            """.formatted(HIGH_KEY, LOW_KEY);
+            """.formatted(HIGH_HALF_LOCK_KEY, LOW_HALF_LOCK_KEY);
 
     private static final String CREATE_IN_POSTGRESQL = """
             INSERT INTO {table} (name, epoch, passes) SELECT :name, :epoch, 0 WHERE %s
@@ -94,7 +95,7 @@ final class FenceLock {
                     AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
                   GROUP BY pid) AS owners
             WHERE high IS NOT NULL AND low IS NOT NULL
-            """.formatted(HIGH_KEY, LOW_KEY);
+            """.formatted(HIGH_HALF_LOCK_KEY, LOW_HALF_LOCK_KEY);
 
     private final Connection connection;
     private final Database database;
@@ -138,12 +139,12 @@ final class FenceLock {
      * Checks whether the row is locked, and terminates the transactions that passed this fence with an older epoch.
      * Does not wait for the row lock. The connection must be in auto-commit mode.
      */
-    LockState inspect(long epoch) throws SQLException {
+    LockState inspectAndTerminateStale(long epoch) throws SQLException {
         if (database == Database.OTHER) {
             return Held.uninspected("HA Task cannot identify lock holders in this database");
         }
         List<long[]> committed = read(Connection.TRANSACTION_READ_COMMITTED, select("passes"));
-        long passes = committed.isEmpty() ? Held.UNKNOWN : committed.get(0)[0];
+        long passes = committed.isEmpty() ? Held.UNKNOWN_PASSES : committed.get(0)[0];
         List<FenceWriter> writers = database == Database.POSTGRESQL ? advisoryLockOwners() : uncommittedWriter();
         List<FenceWriter> stale =
                 writers.stream().filter(writer -> writer.epoch() < epoch).toList();

@@ -181,7 +181,9 @@ final class FenceMonitor {
                 continue;
             }
             // If the inspection must borrow its connection, the waiters themselves may have taken the last one.
-            if (fence.blocked == null && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS && source.borrows()) {
+            if (fence.blocked == null
+                    && ++fence.unansweredTicks >= UNANSWERED_AFTER_TICKS
+                    && source.borrowsFromApplication()) {
                 block(fence, Held.uninspected("no connection was available to inspect the lock"));
             }
             if (fence.blocked == null
@@ -216,7 +218,8 @@ final class FenceMonitor {
                 LockState state = connections.execute(
                         NETWORK_TIMEOUT,
                         own -> needsInspection(fence)
-                                ? new FenceLock(own.jdbc(), own.database(), table, fence.name).inspect(epoch)
+                                ? new FenceLock(own.jdbc(), own.database(), table, fence.name)
+                                        .inspectAndTerminateStale(epoch)
                                 : new LockState.Free());
                 record(fence, state);
                 due.remove(fence);
@@ -361,7 +364,7 @@ final class FenceMonitor {
          * Returns whether a writer has committed since the last inspection. If so, the fence is busy and not blocked.
          */
         boolean hasNewCommit(long passesNow) {
-            if (passesNow == Held.UNKNOWN) {
+            if (passesNow == Held.UNKNOWN_PASSES) {
                 return false;
             }
             Long before = passes;

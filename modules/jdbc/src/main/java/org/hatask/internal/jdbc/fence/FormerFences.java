@@ -38,8 +38,8 @@ final class FormerFences {
     private final ConnectionSource source;
     private final String table;
     private final FenceMonitor monitor;
-    private final Map<String, FenceFloors> raised = new ConcurrentHashMap<>();
-    private final ReentrantLock raising = new ReentrantLock();
+    private final Map<String, FenceFloors> raisedFloors = new ConcurrentHashMap<>();
+    private final ReentrantLock raiseLock = new ReentrantLock();
 
     FormerFences(ConnectionSource source, String table, FenceMonitor monitor) {
         this.source = source;
@@ -54,23 +54,23 @@ final class FormerFences {
      * @param durable whether the caller is a durable task, which waits for a blocked fence instead of failing
      */
     void raise(String name, FenceFloors floors, boolean durable) throws SQLException {
-        if (floors.groups().isEmpty() || floors.equals(raised.get(name))) {
+        if (floors.groups().isEmpty() || floors.equals(raisedFloors.get(name))) {
             return;
         }
         lock(name, durable);
         try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
-            if (!floors.equals(raised.get(name))) {
+            if (!floors.equals(raisedFloors.get(name))) {
                 pool.execute(NETWORK_TIMEOUT, own -> raiseRows(own, name, floors, durable));
             }
-            raised.put(name, floors);
+            raisedFloors.put(name, floors);
         } finally {
-            raising.unlock();
+            raiseLock.unlock();
         }
     }
 
     private void lock(String name, boolean durable) {
         try {
-            if (!raising.tryLock(durable ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
+            if (!raiseLock.tryLock(durable ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw notRaised(name, null);
             }
         } catch (InterruptedException e) {

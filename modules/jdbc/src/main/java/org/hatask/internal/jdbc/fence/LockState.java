@@ -18,25 +18,25 @@ sealed interface LockState {
     /**
      * A transaction holds the lock and was not terminated.
      *
-     * @param passes the row's committed count of writers, which shows whether writers make progress; {@link #UNKNOWN} if
+     * @param passes the row's committed count of writers, which shows whether writers make progress; {@link #UNKNOWN_PASSES} if
      *     there is none
      * @param reason why the transaction was not terminated, as a clause
      * @param remedy a sentence for the operator
      */
     record Held(long passes, String reason, String remedy) implements LockState {
 
-        static final long UNKNOWN = -1;
+        static final long UNKNOWN_PASSES = -1;
 
         static final String TERMINATE_REMEDY = "Terminate the transaction that locks the row, or stop its process.";
 
         /** Returns the state of a lock that could not be inspected. */
         static Held uninspected(String reason) {
-            return new Held(UNKNOWN, reason, TERMINATE_REMEDY);
+            return new Held(UNKNOWN_PASSES, reason, TERMINATE_REMEDY);
         }
 
         /** Returns the state of a lock that needs no action of an operator. */
         static Held temporarily(String reason) {
-            return new Held(UNKNOWN, reason, "Try again later.");
+            return new Held(UNKNOWN_PASSES, reason, "Try again later.");
         }
     }
 

@@ -59,7 +59,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
      * The fence names whose rows are committed and need no insert. Names are never removed; a deleted row is detected
      * when the update fails.
      */
-    private final Set<String> committed = ConcurrentHashMap.newKeySet();
+    private final Set<String> namesWithRow = ConcurrentHashMap.newKeySet();
 
     /** Detected on the first connection. Concurrent threads detect the same value. */
     private volatile @Nullable Database database;
@@ -178,7 +178,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     private void lock(FenceLock row, Waiter waiter, String name, long epoch) throws SQLException {
-        if (!committed.contains(name)) {
+        if (!namesWithRow.contains(name)) {
             createRow(row, waiter, name, epoch);
         }
         boolean passed = row.raise(waiter, epoch);
@@ -290,7 +290,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         register(new TransactionSynchronization() {
             @Override
             public void afterCommit() {
-                committed.add(name);
+                namesWithRow.add(name);
             }
         });
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Object> value) {
 
     /** The columns that only an insert writes. */
-    private static final List<Column> FIXED = List.of(
+    private static final List<Column> INSERT_ONLY_COLUMNS = List.of(
             text("id", TaskRecord::id),
             text("task", TaskRecord::task),
             number("submitted_at", task -> millis(task.submittedAt())),
@@ -35,7 +35,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
 
     /** The columns that every update writes. Writing a task increments its version. */
-    static final List<Column> CHANGING = List.of(
+    static final List<Column> UPDATED_COLUMNS = List.of(
             number("version", task -> task.version() + 1),
             text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
@@ -63,8 +63,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
             text("node_id", task -> task.lease() == null ? null : task.lease().nodeId()));
 
-    static final List<Column> ALL =
-            Stream.concat(FIXED.stream(), CHANGING.stream()).toList();
+    static final List<Column> ALL = Stream.concat(INSERT_ONLY_COLUMNS.stream(), UPDATED_COLUMNS.stream())
+            .toList();
 
     /** The history has all columns except those of the lease. */
     static final List<Column> IN_HISTORY = ALL.stream()

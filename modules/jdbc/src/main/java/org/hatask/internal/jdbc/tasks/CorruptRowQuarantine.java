@@ -73,13 +73,13 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             throw failure;
         }
         rows.stream()
-                .filter(row -> !row.state().startsWith(TaskRows.QUARANTINED))
+                .filter(row -> !row.state().startsWith(TaskRows.QUARANTINE_PREFIX))
                 .forEach(this::quarantine);
         return rows.stream().map(CorruptRow::id).collect(Collectors.toSet());
     }
 
     private void quarantine(CorruptRow row) {
-        String quarantined = TaskRows.QUARANTINED + row.state();
+        String quarantined = TaskRows.QUARANTINE_PREFIX + row.state();
         Map<String, ?> parameters =
                 Map.of("quarantined", quarantined, "id", row.id(), "version", row.version(), "state", row.state());
         try {
@@ -109,10 +109,11 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
 
     /** Quarantines the rows of a task name that have an unknown state. Only the query for counts finds such rows. */
     void quarantineUnknownState(String task, String state) {
-        if (state.startsWith(TaskRows.QUARANTINED)) {
+        if (state.startsWith(TaskRows.QUARANTINE_PREFIX)) {
             return;
         }
-        Map<String, ?> parameters = Map.of("quarantined", TaskRows.QUARANTINED + state, "task", task, "state", state);
+        Map<String, ?> parameters =
+                Map.of("quarantined", TaskRows.QUARANTINE_PREFIX + state, "task", task, "state", state);
         try {
             int rows = connections.runInTransaction(session -> update(session, QUARANTINE_STATE, "{tasks}", parameters)
                     + update(session, QUARANTINE_STATE, "{history}", parameters));
@@ -124,7 +125,7 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                         rows,
                         connections.settings().table(),
                         clean(state),
-                        TaskRows.QUARANTINED);
+                        TaskRows.QUARANTINE_PREFIX);
             }
         } catch (TaskStoreException e) {
             log.warn(

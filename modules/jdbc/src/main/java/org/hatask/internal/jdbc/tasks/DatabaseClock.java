@@ -21,7 +21,7 @@ final class DatabaseClock {
     private final LongSupplier databaseMillis;
     private final LongSupplier nanoTime;
     private final AtomicBoolean refreshing = new AtomicBoolean();
-    private volatile @Nullable Reading last;
+    private volatile @Nullable Reading lastReading;
 
     private record Reading(long millis, long nanoTime) {}
 
@@ -41,7 +41,7 @@ final class DatabaseClock {
      * meanwhile, and need no connection.
      */
     Instant now() {
-        Reading reading = last;
+        Reading reading = lastReading;
         if (reading == null) {
             return read();
         }
@@ -59,7 +59,7 @@ final class DatabaseClock {
     private Instant read() {
         long millis = databaseMillis.getAsLong();
         // Counts from the arrival of the response, so that this clock is never ahead of the database.
-        last = new Reading(millis, nanoTime.getAsLong());
+        lastReading = new Reading(millis, nanoTime.getAsLong());
         return Instant.ofEpochMilli(millis);
     }
 }

@@ -39,7 +39,7 @@ final class GroupCommit {
 
     private final UnaryOperator<List<TaskRecord>> insert;
     private final AtomicInteger submitters = new AtomicInteger();
-    private final BlockingQueue<Submission> waiting = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Submission> waitingSubmissions = new LinkedBlockingQueue<>();
     private final Executor writers;
 
     private record Submission(TaskRecord task, CompletableFuture<TaskRecord> stored) {}
@@ -68,7 +68,7 @@ final class GroupCommit {
                 return insert.apply(List.of(task)).get(0);
             }
             Submission submission = new Submission(task, new CompletableFuture<>());
-            waiting.add(submission);
+            waitingSubmissions.add(submission);
             startWriting();
             return submission.stored().join();
         } catch (CompletionException e) {
@@ -93,7 +93,7 @@ final class GroupCommit {
 
     private void writeWaiting() {
         List<Submission> group = new ArrayList<>();
-        if (waiting.drainTo(group, SqlSession.MAX_LIST) == 0) {
+        if (waitingSubmissions.drainTo(group, SqlSession.MAX_LIST) == 0) {
             return;
         }
         try {

@@ -186,7 +186,7 @@ final class JdbcClaim {
     }
 
     private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
-        List<String> paused = session.query(TaskQueries.PAUSED, Map.of(), row -> row.getString("task"));
+        List<String> paused = session.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString("task"));
         List<RequestedQueue> remaining = new ArrayList<>(queues);
         remaining.removeIf(queue -> paused.contains(queue.task()));
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
@@ -206,7 +206,7 @@ final class JdbcClaim {
             remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
         List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
-        session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.CHANGING, task));
+        session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.UPDATED_COLUMNS, task));
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 

@@ -89,7 +89,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
             .collect(Collectors.joining(" + "));
 
-    private static final String ABANDONED = """
+    private static final String SELECT_ABANDONED = """
             {first :atMost SELECT id, %s FROM {tasks} {index held}
              WHERE cluster = {cluster} AND worker >= ''
                AND {filter state IN ('LEASED', 'RUNNING') AND {decryptable}
@@ -97,7 +97,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
              ORDER BY {h2 cluster,} worker}
             """.formatted(PAYLOAD_BYTES);
 
-    private static final String OUTDATED = """
+    private static final String SELECT_EXPIRED = """
             {first :atMost SELECT id, %s FROM {tasks} {index expires}
              WHERE cluster = {cluster} AND outdated_at BETWEEN {earliest} AND {now} AND {filter {decryptable}}
              ORDER BY {h2 cluster,} outdated_at}
@@ -346,7 +346,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     @Override
     public List<TaskRecord> abandoned(int atMost) {
         // A task may have been claimed by another worker between the statements, so the workers are read last.
-        List<TaskRecord> tasks = batch(ABANDONED, atMost);
+        List<TaskRecord> tasks = batch(SELECT_ABANDONED, atMost);
         Set<String> registered = tasks.isEmpty() ? Set.of() : workers();
         return tasks.stream()
                 .filter(task -> task.lease() != null
@@ -357,7 +357,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     @Override
     public List<TaskRecord> outdated(int atMost) {
         // A task may have finished or been retried between the statements. Nothing else changes its time to live.
-        return batch(OUTDATED, atMost).stream()
+        return batch(SELECT_EXPIRED, atMost).stream()
                 .filter(task -> task.isOutdated(Instant.MAX))
                 .toList();
     }
@@ -428,7 +428,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public Set<String> paused() {
-        return new TreeSet<>(names(TaskQueries.PAUSED));
+        return new TreeSet<>(names(TaskQueries.SELECT_PAUSED_NAMES));
     }
 
     @Override

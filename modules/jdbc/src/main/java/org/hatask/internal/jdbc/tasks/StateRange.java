@@ -39,7 +39,7 @@ record StateRange(
             List.of(SCHEDULE_PENDING, SCHEDULE_RETRY_WAIT, new StateRange(false, HELD, null, "recurrence IS NOT NULL"));
 
     /** The ranges that are counted: all rows, including corrupt ones, except schedules between two runs. */
-    static final List<StateRange> COUNTED = Stream.concat(
+    static final List<StateRange> COUNTED_RANGES = Stream.concat(
                     of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)),
                     Stream.of(false, true).map(inHistory -> new StateRange(inHistory, "UNKNOWN", null, null)))
             .toList();

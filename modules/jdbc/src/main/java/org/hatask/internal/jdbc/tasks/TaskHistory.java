@@ -21,7 +21,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final int MAX_BATCHES = 20;
 
-    private static final String ENDED = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
+    private static final String FINISHED_CONDITION = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
 
     /**
      * The end of a query that locks the oldest finished tasks of a table, in the order of the column {@code {since}}.
@@ -34,7 +34,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
             ORDER BY {h2 cluster,} {since} {limit :atMost}
             {h2 ) AND {ended} {condition}}
             FOR UPDATE SKIP LOCKED
-            """.replace("{ended}", ENDED);
+            """.replace("{ended}", FINISHED_CONDITION);
 
     private static final String LOCK_IN_TASKS = LOCK_OLDEST
             .replace("{table}", "{tasks}")

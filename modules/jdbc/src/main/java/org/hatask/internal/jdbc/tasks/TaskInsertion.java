@@ -52,7 +52,7 @@ final class TaskInsertion {
     private static final String ONE_KEY = "cluster = {cluster} AND task = :task# AND idempotency_key = :key#";
 
     private final List<TaskRecord> tasks;
-    private final EncryptedColumns encrypted;
+    private final EncryptedColumns encryptedColumns;
     private final Function<Collection<String>, List<TaskRecord>> findCommitted;
     private final Map<IdempotencyKey, TaskRecord> firstByKey = new TreeMap<>();
 
@@ -66,7 +66,7 @@ final class TaskInsertion {
             EncryptedColumns encrypted,
             Function<Collection<String>, List<TaskRecord>> findCommitted) {
         this.tasks = tasks;
-        this.encrypted = encrypted;
+        this.encryptedColumns = encrypted;
         this.findCommitted = findCommitted;
         for (TaskRecord task : tasks) {
             IdempotencyKey.of(task).ifPresent(key -> firstByKey.putIfAbsent(key, task));
@@ -90,13 +90,13 @@ final class TaskInsertion {
             }
         }
         if (fresh.size() == 1) {
-            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), encrypted));
+            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), encryptedColumns));
         } else if (session.database() == Database.POSTGRESQL) {
             for (List<TaskRecord> batch : SqlSession.partition(fresh)) {
-                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, encrypted));
+                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, encryptedColumns));
             }
         } else {
-            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, encrypted));
+            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, encryptedColumns));
         }
         return stored;
     }
@@ -136,7 +136,7 @@ final class TaskInsertion {
 
     private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
         List<TaskRecord> found =
-                new TaskRows(session, encrypted).find(ids, true).tasks();
+                new TaskRows(session, encryptedColumns).find(ids, true).tasks();
         List<String> missing = new ArrayList<>(ids);
         found.forEach(task -> missing.remove(task.id()));
         found.addAll(findCommitted.apply(missing));

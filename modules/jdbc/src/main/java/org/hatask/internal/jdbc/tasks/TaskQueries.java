@@ -42,7 +42,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .thenComparing(IndexEntry::id)
             .reversed();
 
-    static final String PAUSED = "SELECT task FROM {paused} WHERE cluster = {cluster}";
+    static final String SELECT_PAUSED_NAMES = "SELECT task FROM {paused} WHERE cluster = {cluster}";
 
     /** Expects the parameters from {@link #after}. */
     private static final String NEXT_NAME = """
@@ -106,7 +106,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
      * Selects the states and their counts. One statement reads all ranges of a name, so a task that changes its state
      * is not missed.
      */
-    private static final String COUNTS = StateRange.unionAll(StateRange.COUNTED, range -> {
+    private static final String COUNTS = StateRange.unionAll(StateRange.COUNTED_RANGES, range -> {
         // A constant lets the database count in the index alone.
         String state = range.state() == null ? "state" : "'" + range.state() + "' AS state";
         return "SELECT state, COUNT(*) FROM (" + range.newest(state, "") + ") c GROUP BY state";

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class TaskRows {
 
     /** The prefix of the state of a quarantined row. */
-    static final String QUARANTINED = "UNREADABLE:";
+    static final String QUARANTINE_PREFIX = "UNREADABLE:";
 
     /** The attempts of a task that has not been started. */
     static final String NO_ATTEMPTS = "[]";
@@ -47,7 +47,7 @@ final class TaskRows {
     private static final String FIND_SUMMARIES = FIND.replace("{columns}", "{summaryColumns}");
 
     private final SqlSession session;
-    private final EncryptedColumns encrypted;
+    private final EncryptedColumns encryptedColumns;
     private final List<TaskRecord> tasks = new ArrayList<>();
     private final List<CorruptRow> corrupt = new ArrayList<>();
 
@@ -62,7 +62,7 @@ final class TaskRows {
 
     TaskRows(SqlSession session, EncryptedColumns encrypted) {
         this.session = session;
-        this.encrypted = encrypted;
+        this.encryptedColumns = encrypted;
     }
 
     /** Adds the rows of a statement that returns {@code {columns}, worker, node_id}. */
@@ -123,7 +123,7 @@ final class TaskRows {
 
     private boolean add(ResultSet row, boolean payloads) throws SQLException {
         // A row without an accepted key is not corrupt and is not quarantined. The key scan counts such rows.
-        if (row.getString("state").startsWith(QUARANTINED) || !encrypted.accepts(row)) {
+        if (row.getString("state").startsWith(QUARANTINE_PREFIX) || !encryptedColumns.accepts(row)) {
             return false;
         }
         try {
@@ -140,15 +140,15 @@ final class TaskRows {
         }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
-        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(encrypted.read(row, "attempts", payloads)));
-        String failure = encrypted.read(row, "failure", payloads);
-        String recurrence = encrypted.read(row, "recurrence", payloads);
+        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", payloads)));
+        String failure = encryptedColumns.read(row, "failure", payloads);
+        String recurrence = encryptedColumns.read(row, "recurrence", payloads);
         return new TaskRecord(
                 row.getString("id"),
                 version,
                 row.getString("task"),
                 row.getString("signature"),
-                Objects.requireNonNull(encrypted.read(row, "arguments", payloads)),
+                Objects.requireNonNull(encryptedColumns.read(row, "arguments", payloads)),
                 state,
                 Objects.requireNonNull(time(row, "submitted_at")),
                 row.getString("submitted_by"),
@@ -162,9 +162,9 @@ final class TaskRows {
                 lease(row),
                 row.getBoolean("cancel_requested"),
                 attempts,
-                encrypted.read(row, "progress", payloads),
-                encrypted.read(row, "checkpoint", payloads),
-                encrypted.read(row, "result", payloads),
+                encryptedColumns.read(row, "progress", payloads),
+                encryptedColumns.read(row, "checkpoint", payloads),
+                encryptedColumns.read(row, "result", payloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),

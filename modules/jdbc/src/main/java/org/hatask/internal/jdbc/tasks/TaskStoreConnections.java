@@ -185,7 +185,7 @@ final class TaskStoreConnections implements AutoCloseable {
         }
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from
         // the application's pool, so such a connection caches no plans.
-        boolean cachePlans = !pool.borrows();
+        boolean cachePlans = !pool.borrowsFromApplication();
         if (cachePlans) {
             connection.discardOldPlans();
         }

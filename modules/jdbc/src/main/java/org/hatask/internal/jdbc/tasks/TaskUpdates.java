@@ -23,7 +23,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
 
     /** Expects the parameters from {@link Column#values}. */
     static final String UPDATE = "UPDATE {tasks} SET "
-            + Column.join(Column.CHANGING, column -> column.name() + " = :" + column.name())
+            + Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = :" + column.name())
             + " WHERE id = :id AND version = :oldVersion";
 
     private static final String LOCK_VERSIONS =
@@ -31,8 +31,8 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
 
     /** The table {@code c} of changes, made from {@link Column#arrays}. */
     private static final String CHANGES = "unnest(CAST(:id AS text[]), CAST(:oldVersion AS int8[]), "
-            + Column.join(Column.CHANGING, Column::arrayParameter) + ") AS c (task_id, old_version, "
-            + Column.join(Column.CHANGING, Column::name) + ")";
+            + Column.join(Column.UPDATED_COLUMNS, Column::arrayParameter) + ") AS c (task_id, old_version, "
+            + Column.join(Column.UPDATED_COLUMNS, Column::name) + ")";
 
     /** Joins each change {@code c} with its row {@code t}. */
     private static final String UNCHANGED_ROW = """
@@ -44,7 +44,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
 
     private static final String UPDATE_ALL_IN_POSTGRESQL = "UPDATE {tasks} t SET %s FROM %s, %s RETURNING t.id"
             .formatted(
-                    Column.join(Column.CHANGING, column -> column.name() + " = c." + column.name()),
+                    Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = c." + column.name()),
                     CHANGES,
                     UNCHANGED_ROW);
 
@@ -58,7 +58,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             """.formatted(CHANGES, UNCHANGED_ROW, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
 
     private static String newestValue(Column column) {
-        return (Column.CHANGING.contains(column) ? "c." : "ended.") + column.name();
+        return (Column.UPDATED_COLUMNS.contains(column) ? "c." : "ended.") + column.name();
     }
 
     /** Writes the tasks, and returns for each task whether the version check passed. */
@@ -158,11 +158,13 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             return List.of();
         }
         return session.query(
-                sql, Column.arrays(Column.CHANGING, tasks, connections.encryptedColumns()), row -> row.getString("id"));
+                sql,
+                Column.arrays(Column.UPDATED_COLUMNS, tasks, connections.encryptedColumns()),
+                row -> row.getString("id"));
     }
 
     private Map<String, ?> values(TaskRecord task) {
-        return connections.values(Column.CHANGING, task);
+        return connections.values(Column.UPDATED_COLUMNS, task);
     }
 
     private static List<String> ids(List<TaskRecord> tasks) {
