@@ -38,8 +38,8 @@ public record Assignment(
     public static final Assignment NONE = new Assignment(Map.of(), new TreeMap<>(), Map.of(), 0);
 
     /**
-     * Identifies one registration of a node as a possible master of partitions. A node that registers again, for example with a new
-     * session, starts without partitions.
+     * Identifies one registration of a node as a possible master of partitions. A leader does not have to be master of any partition yet.
+     * A node that registers again, for example with a new session, starts without partitions.
      *
      * @param session counts the registrations of the process, starting at 1
      */

@@ -76,7 +76,7 @@ public final class ClusterState {
         this.rejected = rejected;
     }
 
-    /** Returns the floors that were stored when this node was admitted. */
+    /** Returns the {@link FenceFloors} that were stored when this node was admitted to the cluster. */
     public FenceFloors fenceFloors() {
         return fenceFloors;
     }

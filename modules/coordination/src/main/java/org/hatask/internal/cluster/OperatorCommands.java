@@ -57,12 +57,13 @@ public record OperatorCommands(
     }
 
     /**
-     * The effect of the latest promotion or demotion.
+     * The effect of the latest promotion or demotion. A promotion sets {@code nodeId}, and a demotion sets {@code demoted} instead. The
+     * duties of a master are its {@link MasterDuties}.
      *
      * @param nodeId the node that should be master; null after a demotion
      * @param incarnation the appointed process. If masters are elected, the appointment ends with that process. Null if only operators
      *     choose the master, because the appointment then applies to every incarnation of the node
-     * @param demoted the node that should not be master while another node can lead, or null
+     * @param demoted the id of the node that should not be master while another node can lead, or null
      * @param demotedIncarnation the demoted process, or null
      * @param actionId the id of the command, or null if a node wrote the appointment without a command
      * @param previous the previously appointed node, or null

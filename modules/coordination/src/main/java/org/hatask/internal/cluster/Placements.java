@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The declarations of one application version that determine which master writes for a task. Two nodes may only be in a cluster
- * together if they agree on every task and group that both declare.
+ * The declarations of one application version that determine which master writes for a task. A task's placement is its role and, for a
+ * MASTER task, its group and the parameter that selects the partition. Two nodes may only be in a cluster together if they agree on every
+ * task and group that both declare.
  *
  * @param tasks the {@link #placement} of each task, by its name and by each of its former names
  * @param groups the partition count of each group

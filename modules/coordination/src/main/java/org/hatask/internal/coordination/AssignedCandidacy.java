@@ -23,7 +23,7 @@ final class AssignedCandidacy implements Candidacy {
     private final SingleFlight appointWrite;
     private boolean candidate;
 
-    /** The version of the operator commands that the current {@link MastershipConditions} check. */
+    /** The version of the operator commands on which the latest attempt to become master depends; -1 before the first attempt. */
     private int guardedVersion = -1;
 
     /** The version for which the last attempt failed, because the store has a newer one. Reset on the next tick. */
@@ -41,6 +41,7 @@ final class AssignedCandidacy implements Candidacy {
     @Override
     public void enterElection() {
         if (candidate) {
+            // A candidate enters again when the store has rejected its conditions, so the cached commands are stale.
             staleVersion = guardedVersion;
         }
         candidate = true;

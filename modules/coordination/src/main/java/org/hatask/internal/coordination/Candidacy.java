@@ -56,10 +56,13 @@ interface Candidacy {
     /** Decides on the current members and operator commands. May enter or leave the election. */
     ElectionDecision evaluate(boolean isMaster);
 
-    /** Returns whether this node is among the next to lead. The other candidates save load by not keeping their lease valid. */
+    /**
+     * Returns whether this node is one of the next few candidates to become master. Only these candidates keep their lease valid, which
+     * reduces the load on the store.
+     */
     boolean mayLeadSoon();
 
-    /** Returns the conditions that hold while this node is a candidate; empty if this node has no candidate record. */
+    /** Returns checks that succeed as long as this node's candidate record exists; empty if this node has no such record. */
     List<StoreWrite> guards();
 
     /** Retries failed requests. Called on every tick while this node waits or leads. */

@@ -16,12 +16,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the process of a member has died before the member's session expires, so that the member's durable tasks can restart
- * elsewhere.
+ * elsewhere. The rules are:
  *
- * <p>A node whose connection to a member is refused becomes a witness: the node writes the record {@code /refused/<member>~<witness>}, with
- * the incarnations of both. A member that is alive, for example behind a firewall, answers with the record {@code <member>~<member>}, which
- * lists the witnesses that no longer count. Every node reads these records. A member is dead if the member does not answer two witnesses in
- * time. One witness is enough if no other node is left.
+ * <ol>
+ *   <li>A node whose connection to a member is refused becomes a witness. The witness writes the record {@code
+ *       /refused/<member>~<witness>}, with the incarnations of both nodes.
+ *   <li>Every node reads these records.
+ *   <li>A member that is alive, for example behind a firewall, answers by writing the record {@code /refused/<member>~<member>}. The
+ *       witnesses that this answer lists no longer count.
+ *   <li>A member counts as dead if two witnesses stay unanswered for {@link #ANSWER_TIME}. One witness is enough if that witness is
+ *       refused by all other members.
+ * </ol>
  *
  * <p>The loop owns all state. The public methods can be called on any thread.
  */

@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deposes a master whose process has died, without waiting for the master's session to expire. A node whose connection to the master is
- * refused writes a witness record below {@code /gone}. When there are enough witnesses, one transaction deletes the master's records, on
- * condition that the epoch is unchanged. A cluster with three or more members needs two witnesses, so that one broken connection cannot
- * depose a master.
+ * Deposes a master whose process has died, without waiting for the master's session to expire. To depose means to delete the records of
+ * the master, so that another node can be elected. A node whose connection to the master is refused is a witness, and writes a witness
+ * record below {@code /gone}. When there are enough witnesses, one transaction deletes the master's records, on condition that the epoch
+ * is unchanged. A cluster with three or more members needs two witnesses, so that one broken connection cannot depose a master.
  *
  * <p>The deposed master may still be alive, for example behind a firewall that rejects connections. That node detects the deletion of its
  * records, stops its MASTER tasks and re-enters the election. Until then two nodes may act as master, although the old epoch is already
@@ -124,9 +124,10 @@ final class DeadMasterRemover {
      * Returns how long a node waits before writing its witness record. All nodes detect the master's death at the same moment, and each
      * node reads the records of the others. If all nodes wrote at once, the load would grow with the square of the cluster size.
      *
-     * @param before the number of nodes that precede this node
+     * @param before the number of members, other than the master, whose id is lower than the id of this node
      */
     static Duration witnessDelay(long before) {
+        // The binary logarithm, rounded down: round 0 has 4 nodes, round 1 has 8 nodes, and so on.
         int round = Long.SIZE - 1 - Long.numberOfLeadingZeros(before / FIRST_WITNESSES + 1);
         return ROUND_DELAY.multipliedBy(round);
     }

@@ -14,12 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base of the strategies that elect a master. Operator commands take precedence over the strategy: a barred node leaves the election,
- * and a node that defers to an appointed node stays a candidate for later.
+ * The base of the strategies that elect a master. Operator commands take precedence over the strategy: a node that must not be master,
+ * such as a drained node, leaves the election. If an operator has appointed another node as master, this node stays a candidate but does
+ * not become master. See {@link Eligibility}.
  */
 abstract class ElectedCandidacy implements Candidacy {
 
     private static final Logger log = LoggerFactory.getLogger(ElectedCandidacy.class);
+    /** An appointment stops binding other nodes when the cluster has had no master for this many session timeouts. */
     private static final int APPOINTMENT_TIMEOUT_IN_SESSIONS = 2;
 
     final Store store;

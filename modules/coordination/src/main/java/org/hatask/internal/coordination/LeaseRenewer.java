@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains a lease for the mastership of the cluster or of partitions: follows the store's session, ticks, sends renewals and detects
- * expiry. The lease is the time for which the session is guaranteed to stay alive. Every acknowledged write extends the lease.
+ * Maintains a lease for the mastership of the cluster or of partitions: follows the store's session, calls its {@link LeaseUser}
+ * periodically, sends renewals and detects expiry. Each periodic call is a tick, and there are {@link #TICKS_PER_SESSION} ticks per
+ * session timeout. The lease is the time for which the session is guaranteed to stay alive. Every acknowledged write extends the lease.
  *
  * <p>The loop owns the state.
  */
@@ -123,16 +124,16 @@ public final class LeaseRenewer {
         }
     }
 
-    /** Runs {@code onExpiry} when the lease of that session expires. The watch stops as soon as {@code needed} returns false. */
-    public void watchExpiry(StoreSession current, BooleanSupplier needed, Runnable onExpiry) {
+    /** Runs {@code onExpiry} when the lease of that session expires. The watch stops as soon as {@code stillWatching} returns false. */
+    public void watchExpiry(StoreSession current, BooleanSupplier stillWatching, Runnable onExpiry) {
         loop.schedule(current.leaseRemaining(), () -> {
-            if (!needed.getAsBoolean()) {
+            if (!stillWatching.getAsBoolean()) {
                 return;
             }
             if (current.leaseRemaining().isZero()) {
                 onExpiry.run();
             } else {
-                watchExpiry(current, needed, onExpiry);
+                watchExpiry(current, stillWatching, onExpiry);
             }
         });
     }

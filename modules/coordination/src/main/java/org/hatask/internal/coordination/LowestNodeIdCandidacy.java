@@ -150,14 +150,18 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         backoff.onDeposed(store.loop().nanoTime());
     }
 
+    /**
+     * Returns whether this node must delay the creation of its candidate record. An appointed node never waits. Any other node waits
+     * during its backoff, unless there is no other candidate. A node that has just started also waits while there is a master, because its
+     * startup may still fail.
+     */
     private boolean shouldWait() {
         OperatorCommands.Appointment appointment = state.view().commands().appointment();
         boolean appointed =
                 appointment != null && appointment.appoints(state.view().self());
         boolean backingOff =
                 !backoff.isOver(store.loop().nanoTime()) && (candidateNames == null || lowestCandidateId() != null);
-        // This node has no record yet, so the lowest id belongs to another node. An appointment overrides the backoff.
-        // A node that has just started may still fail.
+        // This node has no record yet, so any candidate that was found above is another node.
         return !appointed && (backingOff || lease.isNewNode() && state.view().master() != null);
     }
 

@@ -76,8 +76,8 @@ record MasterTransactions(StorePaths paths) {
             long epoch,
             LeaseState state,
             @Nullable String cause,
-            MastershipConditions entitlement) {
-        LeaseRecord lease = new LeaseRecord(nodeId, incarnation, epoch, state, cause, entitlement.candidatePath());
+            MastershipConditions conditions) {
+        LeaseRecord lease = new LeaseRecord(nodeId, incarnation, epoch, state, cause, conditions.candidatePath());
         return StoreWrite.set(paths.lease(), RecordCodec.write(lease), StoreWrite.ANY_VERSION);
     }
 

@@ -144,8 +144,9 @@ final class MasterWatch {
     }
 
     /**
-     * Reads the history only if necessary, because the record is large and every node reads the record. The gap of a change is written
-     * shortly after the change, and the first change has no gap.
+     * Reads the history only if necessary, because the record is large and every node reads the record. The history is incomplete if the
+     * current epoch is missing, or if its {@link MasterChange#gap()} is missing. The new master adds the gap shortly after the change. The
+     * first master of a cluster has no gap.
      */
     private void readHistoryIfIncomplete() {
         List<MasterChange> known = history;

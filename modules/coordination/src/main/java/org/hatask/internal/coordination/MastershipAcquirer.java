@@ -280,7 +280,10 @@ final class MastershipAcquirer {
                         store.loop());
     }
 
-    /** Raises the stored epoch towards the last seen epoch. Epochs must never be reused, because every fence stores the highest one. */
+    /**
+     * Raises the stored epoch towards the last epoch that this node has seen. The epoch is the version of its record, so each write adds
+     * one. Without this step, the fences in the database, which remember the highest epoch, would reject the writes of the next master.
+     */
     CompletableFuture<AcquireResult> restoreEpoch(StoreSession session, int version) {
         long lastSeen = lastSeenEpoch();
         log.warn(

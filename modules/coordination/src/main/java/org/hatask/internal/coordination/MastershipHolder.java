@@ -21,10 +21,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node may
- * lead, and the {@link LeaseRenewer} provides the session and the ticks.
+ * be master, and the {@link LeaseRenewer} provides the session and the periodic ticks. {@link ElectionPhase} shows the order of the
+ * phases.
  *
- * <p>A node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts as master only
- * while its lease is valid, so the node stops before the store lets another node start.
+ * <p>A node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts as master
+ * only while its lease is valid, so the node stops before the store lets another node start.
  *
  * <p>A result that arrives after its {@link MastershipState} was left is ignored, and the next step reads the store again. The loop owns
  * the state. The methods of {@link Mastership} are thread-safe.
@@ -34,7 +35,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private static final Logger log = LoggerFactory.getLogger(MastershipHolder.class);
     private static final String PROBLEM = "mastership";
 
-    /** A candidate that will not lead soon only has to detect that its record was deleted. */
+    /** The heartbeat interval of a candidate that will not be master soon. Its heartbeat only has to detect a deleted candidate record. */
     private static final int TICKS_PER_DISTANT_HEARTBEAT = 60;
 
     private static final Duration RELEASE_WAIT = Duration.ofSeconds(3);
@@ -51,6 +52,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private final Candidacy candidacy;
     private final CompletableFuture<Void> resignation = new CompletableFuture<>();
     private volatile MastershipState state = new MastershipState(ElectionPhase.UNPREPARED, null);
+    /** The conditions under which this node may become master, or null while the candidacy does not allow that. */
     private @Nullable MastershipConditions conditions;
 
     /** The last epoch that has ended on this node. That epoch is never resumed. */

@@ -55,8 +55,8 @@ final class OperatorCommandsWatch {
     void read() {
         Optional<StoreRecord> data = cache.get(path);
         if (data.isEmpty() || !cache.isLoaded()) {
-            return; // The store may have been emptied. The cache triggers a refresh when a node creates the record
-            // again.
+            // The store may have been emptied. The cache triggers a refresh when a node recreates the record.
+            return;
         }
         int version = data.get().version();
         Optional<OperatorCommands> read =

@@ -4,7 +4,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Allows one request at a time, and allows the next one however the previous one completes. The loop owns the state. */
+/**
+ * Allows one request at a time. The next request is allowed when the previous one has completed, normally or exceptionally. The loop owns
+ * the state.
+ */
 public final class SingleFlight {
 
     private final Loop loop;

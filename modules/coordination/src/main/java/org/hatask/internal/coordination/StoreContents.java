@@ -39,6 +39,7 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
 
     /** Returns all records below the path. */
     public List<StoreRecord> below(String parent) {
+        // '0' is the character after '/', so the range has exactly the paths that start with the parent and a slash.
         return List.copyOf(records.subMap(parent + "/", parent + "0").values());
     }
 

@@ -166,10 +166,9 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         Node self = state.view().self();
         Optional<Node> other = RecordCodec.readNode(found.value());
         boolean ownFormerSession = other.isPresent() && other.get().isSameProcessAs(self);
-        // An earlier process with this node's address must be dead, because this process now has the address. That only
-        // holds before the
-        // first join. A process that replaces a living member shares the address, and the two would replace each other
-        // in a loop.
+        // An earlier process with this node's address must be dead, because this process now has the address.
+        // This rule applies only before the first join. Otherwise two living processes that publish the same
+        // address would replace each other's record forever.
         boolean formerSelf =
                 !everJoined && other.isPresent() && other.get().uri().equals(self.uri());
         // Member records are ephemeral. A persistent record has no living node, but blocks this node's id.

@@ -6,14 +6,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response to a request to the {@link Store}.
+ * The response to a read or write request to the coordination {@link Store}.
  *
  * @param result the result of the whole request
  * @param failedIndex the index of the write whose condition failed, or -1
- * @param records the records that were read, with null for a missing or unreadable record; empty for writes and failed requests
+ * @param records the records that were read, in the order of the requested paths, with null for a record that is missing or to which
+ *     access was denied; empty for writes and failed requests
  * @param deniedIndexes the indexes of the records to which the store denied access
- * @param writtenAt the time of the write on the store's clock, or null
- * @param detail the store's own name for the result, for operators
+ * @param writtenAt the time of the write on the store's clock; null for reads and failures, and if the store reports no time
+ * @param detail the store's own error code or text, such as {@code NOAUTH}, for messages; empty after a success
  */
 public record StoreResponse(
         ResultCode result,
@@ -24,22 +25,23 @@ public record StoreResponse(
         String detail) {
 
     /** Creates the response to a successful write. */
-    public static StoreResponse done(@Nullable Instant at) {
-        return new StoreResponse(ResultCode.DONE, -1, List.of(), Set.of(), at, "");
+    public static StoreResponse done(@Nullable Instant writtenAt) {
+        return new StoreResponse(ResultCode.DONE, -1, List.of(), Set.of(), writtenAt, "");
     }
 
     /** Creates the response to a successful read. */
-    public static StoreResponse read(List<@Nullable StoreRecord> entries, Set<Integer> unreadable) {
-        return new StoreResponse(ResultCode.DONE, -1, entries, unreadable, null, "");
+    public static StoreResponse read(List<@Nullable StoreRecord> records, Set<Integer> deniedIndexes) {
+        return new StoreResponse(ResultCode.DONE, -1, records, deniedIndexes, null, "");
     }
 
     /** Creates the response to a request that failed or whose outcome is unknown. */
-    public static StoreResponse failure(ResultCode result, int failed, String detail) {
-        return new StoreResponse(result, failed, List.of(), Set.of(), null, detail);
+    public static StoreResponse failure(ResultCode result, int failedIndex, String detail) {
+        return new StoreResponse(result, failedIndex, List.of(), Set.of(), null, detail);
     }
 
     /** The result of a request. */
     public enum ResultCode {
+        /** The request has succeeded. */
         DONE,
         /** Nothing was written, because a record does not exist. */
         MISSING,

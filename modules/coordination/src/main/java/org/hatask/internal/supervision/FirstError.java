@@ -12,7 +12,7 @@ public final class FirstError implements Supervised {
     private final String part;
     private volatile @Nullable Throwable error;
 
-    /** @param part the subject of the failure message, such as {@code thread ha-coordination} */
+    /** @param part the name of the component in the failure message, such as {@code thread ha-coordination} */
     public FirstError(String part) {
         this.part = part;
     }

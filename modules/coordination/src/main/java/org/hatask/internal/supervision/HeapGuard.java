@@ -63,9 +63,8 @@ public final class HeapGuard {
         if (lastAllocationFailed && System.nanoTime() - failedNanos < RETRY_NANOS) {
             return false;
         }
-        // The heap may be free again before any engine thread runs. The objects that filled the heap still count as
-        // used until the next
-        // garbage collection.
+        // The shortage may be over before any engine thread gets here, so the allocation below may succeed.
+        // The shortage is still visible, because its objects count as used until the next garbage collection.
         exhausted |= isNearlyFull();
         try {
             reserve = new SoftReference<>(new byte[(int) (RESERVE_BYTES / CHUNK_BYTES)][CHUNK_BYTES]);

@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the ZooKeeper handles of one Curator client and supervises their threads, which do not pause while the heap is exhausted.
+ * Creates the ZooKeeper handles of one Curator client and supervises their threads, which do not pause while the heap is exhausted. A
+ * handle is one {@link ZooKeeper} object. Each handle has one session, a send thread and an event thread.
  *
  * <ul>
  *   <li>If a thread of the handle has died, this class expires the session, and Curator opens a new one.
- *   <li>If the threads survived an exhausted heap, they may have dropped an event. The handle reconnects within its session, which
- *       makes every cache reload its data.
- *   <li>If Curator does not replace a closed handle or report a connection, Curator's thread has died or hangs. That cannot be
- *       repaired.
+ *   <li>If the threads survived an exhausted heap, they may have dropped an event. The handle reconnects within its session, which makes
+ *       every cache reload its data.
+ *   <li>If Curator does not replace a closed handle or report a connection, Curator's thread has died or hangs. That cannot be repaired.
  * </ul>
  *
  * <p>The supervisor's thread owns the fields that are not volatile.
@@ -94,7 +94,8 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         } else if (repair.isDue()) {
             reconnect(zooKeeper);
         }
-        // Neither depends on a server: Curator replaces a closed handle and reports a connection at once.
+        // A working Curator replaces a closed handle and reports a new connection at once, without a server.
+        // If either step stays undone for many checks, Curator's thread has died or hangs.
         boolean overdue = zooKeeper.getState() == States.CLOSED || awaitsCuratorReconnect && current.connected;
         overdueChecks = overdue && current == lastCheckedHandle ? overdueChecks + 1 : 0;
         lastCheckedHandle = current;

@@ -48,7 +48,7 @@ public final class DevelopmentServer extends HostedServer {
      *
      * @param port the client port; not 0, because the other nodes must be able to find the server
      * @param dataDir the directory for the lock file and the data
-     * @param tick see {@link #tickTime}
+     * @param tick ZooKeeper's basic time unit for heartbeats and timeouts, from {@link #tickTime}
      * @param login the credentials that clients must present
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {

@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts this node's peer of the embedded ensemble. Does nothing on a node that is not listed in the ensemble. The peer starts in the
- * background and retries without limit, because the other peers may start later. The data is kept across restarts.
+ * Hosts this node's peer of the embedded ensemble. An ensemble is a group of ZooKeeper servers that replicate the same data, and a peer is
+ * one of these servers. Does nothing on a node that is not listed in the ensemble. The peer starts in the background and retries without
+ * limit, because the other peers may start later. The data is kept across restarts.
  *
  * <p>The ensemble stays available while more than half of its peers are running.
  */
@@ -35,7 +36,7 @@ public final class EnsemblePeer extends HostedServer {
      *
      * @param nodeId the id of this node, which does not have to be listed
      * @param dataDir a directory that no other peer uses
-     * @param tick see {@link DevelopmentServer#tickTime}; the same on all nodes
+     * @param tick ZooKeeper's basic time unit for heartbeats and timeouts, from {@link DevelopmentServer#tickTime}; the same on all nodes
      * @param login the credentials that peers and clients must present
      */
     public EnsemblePeer(EnsembleSettings ensemble, String nodeId, Path dataDir, Duration tick, ServerLogin login) {
@@ -60,6 +61,7 @@ public final class EnsemblePeer extends HostedServer {
         });
     }
 
+    /** Creates the data directory, and writes or checks the file {@code myid}, from which ZooKeeper reads the peer's number. */
     private void prepare(EnsembleSettings.Peer peer) {
         Path data = dataDir.resolve("data");
         Path myid = data.resolve("myid");
@@ -91,11 +93,12 @@ public final class EnsemblePeer extends HostedServer {
         EnsembleSettings.Peer peer = ownPeer.orElseThrow();
         String clientAddress = ensemble.clientAddress(peer);
         try {
-            InetSocketAddress named =
+            InetSocketAddress unresolved =
                     HostLookup.addresses(clientAddress).iterator().next();
+            // The parsed address is unresolved. Creating a new address looks up the host, which binding requires.
             EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
                     configuration(),
-                    new InetSocketAddress(named.getHostString(), named.getPort()),
+                    new InetSocketAddress(unresolved.getHostString(), unresolved.getPort()),
                     new ClientPort(login));
             log.info(
                     "Started peer {} of the embedded ZooKeeper ensemble {}; client address {}, data in {}",

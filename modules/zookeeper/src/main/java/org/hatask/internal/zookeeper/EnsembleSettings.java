@@ -38,6 +38,7 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
      */
     public record Peer(int number, String nodeId, String host, int clientPort, int peerPort, int electionPort) {
 
+        /** Returns the value of this peer's {@code server.N} property in ZooKeeper's configuration. */
         String serverProperty() {
             return host + ":" + peerPort + ":" + electionPort + ":participant";
         }

@@ -33,10 +33,11 @@ final class LocalFirstHostProvider implements HostProvider {
     private boolean connecting;
     private long connectingSince;
 
-    LocalFirstHostProvider(InetSocketAddress own, HostProvider all, Duration patience, LongSupplier nanoTime) {
-        this.localServer = own;
+    LocalFirstHostProvider(
+            InetSocketAddress localServer, HostProvider all, Duration fallbackDelay, LongSupplier nanoTime) {
+        this.localServer = localServer;
         this.allServers = all;
-        this.fallbackDelay = patience;
+        this.fallbackDelay = fallbackDelay;
         this.nanoTime = nanoTime;
     }
 

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingRequests {
 
+    /** A request is overdue after this many checks of the supervisor, which checks once a second. */
     private static final int TIMEOUT_CHECKS = 10;
 
     /** The pending requests, each with the value of {@link #checks} at the time of sending. */

@@ -3,9 +3,9 @@ package org.hatask.internal.zookeeper;
 import org.hatask.internal.supervision.HeapGuard;
 
 /**
- * Decides when to repair ZooKeeper's threads after the heap was exhausted. A repair interrupts the connection, so the timer waits
- * until the leases were renewed. Otherwise the pause and the repair together would outlast the leases. Owned by the supervisor's
- * thread.
+ * Decides when to repair ZooKeeper's threads after the heap was exhausted. The node has paused during the exhaustion, so its leases may be
+ * about to expire, and a repair interrupts the connection again. The timer therefore waits for a few checks of the supervisor, during
+ * which the node can renew its leases. Owned by the supervisor's thread.
  */
 final class RepairTimer {
 

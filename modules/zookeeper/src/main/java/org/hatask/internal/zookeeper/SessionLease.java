@@ -8,16 +8,17 @@ import java.util.function.LongSupplier;
 /**
  * Computes how long a session is guaranteed to stay alive, from the times of its acknowledged writes. See docs/mastership.md.
  *
- * <p>One acknowledged write does not prove that ZooKeeper's leader has extended the session. A follower reports session activity only
- * in its ping responses, twice per tick. However, ping responses and requests share one ordered stream. So when a write B is
- * acknowledged, an earlier write A is confirmed if A was acknowledged at least one tick before B was sent. The leader has then
- * extended the session, no earlier than the send time of A.
+ * <p>ZooKeeper's leader is the server that expires sessions, the other servers are followers, and a tick is ZooKeeper's basic time unit.
+ * One acknowledged write does not prove that ZooKeeper's leader has extended the session. A follower reports session activity only in its
+ * ping responses, twice per tick. However, ping responses and requests share one ordered stream. So when a write B is acknowledged, an
+ * earlier write A is confirmed if A was acknowledged at least one tick before B was sent. The leader has then extended the session, no
+ * earlier than the send time of A.
  *
  * <p>The lease ends one session timeout after the send time of the latest confirmed write, minus 10% for clock drift.
  *
- * <p>ZooKeeper's event thread records acknowledgements, and any thread may read the lease. This object's monitor guards the state.
- * Times come from {@link System#nanoTime()}, which advances while a process is suspended, so a resumed process detects an expired
- * lease immediately.
+ * <p>ZooKeeper's event thread records acknowledgements, and any thread may read the lease. This object's monitor guards the state. Times
+ * come from {@link System#nanoTime()}, which advances while a process is suspended, so a resumed process detects an expired lease
+ * immediately.
  */
 final class SessionLease {
 
@@ -36,6 +37,7 @@ final class SessionLease {
     private boolean hasConfirmedWrite;
     private long confirmedSendNanos;
 
+    /** When a write was sent and when the write was acknowledged, in nanoseconds. */
     private record AcknowledgedWrite(long sent, long acked) {}
 
     SessionLease(LongSupplier nanoTime, Duration tick, Duration sessionTimeout) {

@@ -11,8 +11,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes znodes in the election queue that belong to no member. The latch waits for every znode with a lower sequence number, so one
- * such znode blocks the election. Scans the queue only after the cluster has had no master for two session timeouts.
+ * Deletes znodes in the election queue that belong to no member. Curator's leader latch (see {@link LatchQueue}) waits for every znode
+ * with a lower sequence number, so one such znode blocks the election. Scans the queue only after the cluster has had no master for two
+ * session timeouts.
  *
  * <p>Owned by the coordination loop.
  */

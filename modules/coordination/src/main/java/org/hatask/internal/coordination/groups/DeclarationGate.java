@@ -39,12 +39,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node out of the cluster while its {@link Placements} conflict with those of a living node. Membership, election and groups use
- * the store through this class, which hides each new session until the session is admitted. A rejected node therefore cannot become a
- * member or a master, neither at startup nor after a pause.
+ * Keeps a node out of the cluster while its declarations conflict with those of a living node. The declarations are the node's {@link
+ * Placements}, which determine the master of each task. Nodes with equal declarations have the same version. The rules are:
  *
- * <p>An admitted session owns a {@link Ticket}, which lasts as long as any lease of that session. The ticket is created in one transaction
- * with a compare-and-set of the {@link DeclarationRecord}, so only one of two conflicting nodes can win.
+ * <ol>
+ *   <li>Membership, election and groups use the store through this class, which hides each new session until the session is admitted. A
+ *       rejected node therefore cannot become a member or a master, neither at startup nor after a pause.
+ *   <li>An admitted session owns an ephemeral record, its {@link Ticket}. The tickets show which versions have a living node.
+ *   <li>A session is admitted if the node's declarations agree with every version in the {@link DeclarationRecord} that has a ticket.
+ *   <li>The ticket is created in one transaction with a compare-and-set of that record. If two conflicting nodes start at the same time,
+ *       only one of them is admitted.
+ *   <li>A rejected node retries periodically.
+ * </ol>
  *
  * <p>The loop owns the state.
  */
@@ -133,8 +139,9 @@ public final class DeclarationGate implements Store {
     }
 
     /**
-     * Starts, and waits for the first admission. A conflict must last for two session timeouts, because the conflicting nodes may have been killed
-     * a moment ago. If the store does not answer, this method returns and the admission continues in the background.
+     * Starts, and waits for the first admission. A conflict fails the startup only after two session timeouts, because the conflicting
+     * nodes may have been killed a moment ago. If the store does not answer, this method returns and the admission continues in the
+     * background.
      *
      * @throws org.hatask.HaException if this node is rejected
      */
@@ -284,9 +291,13 @@ public final class DeclarationGate implements Store {
         });
     }
 
-    /** A partition's floor is its epoch if an admitted node is its master. Otherwise the floor is the lowest unused epoch. */
+    /**
+     * Computes the {@link FenceFloors}. A partition's floor is its epoch if an admitted node is its master. Otherwise the floor is the
+     * lowest unused epoch.
+     */
     private static ToLongFunction<Partition> floors(StoreResponse epochs, List<Ticket> tickets) {
         Set<String> living = tickets.stream().map(Ticket::incarnation).collect(Collectors.toSet());
+        // The response holds the epoch record (0), the master record (1) and the assignment (2).
         long clusterFloor = Optional.ofNullable(epochs.recordAt(1))
                 .flatMap(entry -> RecordCodec.readMaster(entry.value()))
                 .filter(master -> living.contains(master.incarnation()))

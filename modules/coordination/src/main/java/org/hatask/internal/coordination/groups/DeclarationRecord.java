@@ -15,8 +15,8 @@ import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.RecordCodec;
 
 /**
- * The content of {@code /declarations}. All versions in the record agree with each other. A version stays in the record after its last
- * node has left, because that node may only be frozen.
+ * The content of {@code /declarations}. A version is one set of task and group declarations; see {@link DeclarationGate}. All versions in
+ * the record agree with each other. A version stays in the record after its last node has left, because that node may only be frozen.
  *
  * @param versions the declarations of each admitted version, by {@link Version#id()}
  * @param floors see {@link org.hatask.internal.cluster.FenceFloors}

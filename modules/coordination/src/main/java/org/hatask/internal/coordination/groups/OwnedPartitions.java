@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the partitions that this node leads and notifies the {@link GroupListener}. A partition is only handed over after its tasks have
- * finished. Another node can get the partition earlier only after this node's session has expired, and the lease expires before that.
+ * Tracks the partitions of which this node is master, and notifies the {@link GroupListener}. A partition is only handed over after its
+ * tasks have finished. Another node can get the partition earlier only after this node's session has expired, and the lease expires before
+ * that.
  *
  * <p>The loop owns the state. {@link #heldEpoch} and {@link #admitsTasks} are thread-safe.
  */

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A node with more than its share hands over the surplus, a few partitions at a time.
  * </ol>
  *
- * <p>Each partitioned group is balanced separately, and all groups with a single partition are balanced together. An instance computes one
- * result and is then discarded.
+ * <p>The candidates are the nodes that are registered as possible masters, each identified by a {@link Leader}. A node's load is its
+ * number of partitions in a balancing pool. Each partitioned group is a pool of its own, and all groups with a single partition share one
+ * pool. An instance computes one result and is then discarded.
  */
 final class PartitionAllocator {
 
@@ -259,8 +260,9 @@ final class PartitionAllocator {
         for (int index = byLoad.size() - 1; index > 0; index--) {
             GroupCandidate from = byLoad.get(index);
             for (GroupCandidate to : byLoad) {
-                boolean better = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
-                for (String group : better ? poolGroups : List.<String>of()) {
+                // Compares load(from) / weight(from) with (load(to) + 1) / weight(to), without dividing.
+                boolean improvesBalance = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
+                for (String group : improvesBalance ? poolGroups : List.<String>of()) {
                     if (to.mayBecomeMaster(group, size(group)) && moveOne(group, from.leader(), to.leader())) {
                         return true;
                     }

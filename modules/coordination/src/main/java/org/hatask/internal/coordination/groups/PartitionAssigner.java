@@ -112,9 +112,11 @@ final class PartitionAssigner {
     }
 
     /**
-     * Confirms with the store that the missing leaders are gone, because the local cache may be stale. A store that was emptied has also
-     * lost the records of living leaders. The store's records must therefore be a session timeout old, by which time the leases of those
-     * leaders have expired. In the first epoch there are no earlier leaders.
+     * Confirms with the store that the missing leaders are gone, because the local cache may be stale.
+     *
+     * <p>A missing registration is not enough: a store that was emptied has also lost the registrations of living leaders, whose leases
+     * may still be valid. The parent of the registrations, which is recreated after such a loss, must therefore be at least one session
+     * timeout older than the master's last heartbeat. By then those leases have expired. In the first epoch there are no earlier leaders.
      */
     private CompletableFuture<Boolean> confirmGone(StoreSession session, Set<Leader> missing, long epoch) {
         List<String> records = new ArrayList<>(List.of(paths.leaders(), paths.lease()));

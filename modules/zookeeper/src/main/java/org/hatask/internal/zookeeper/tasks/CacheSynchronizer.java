@@ -37,12 +37,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link TaskCache} in sync with ZooKeeper. Loads all data after each connect, and then applies the changes that one
- * recursive watch reports.
+ * Keeps the {@link TaskCache} in sync with ZooKeeper. Loads all data after each connect, and then applies the changes that one recursive
+ * watch reports.
  *
- * <p>The thread {@code ha-task-store} owns the state and is the only writer of the cache. Responses and events reach that thread in
- * the order in which the server sent them, so older data never overwrites newer data. A write of this node is applied to the cache
- * before its future completes.
+ * <p>Structural znodes are the fixed parents in the {@link ZnodeLayout}. A task record that this node cannot read is quarantined: the
+ * cache keeps only its id, and this node does not run the task.
+ *
+ * <p>The thread {@code ha-task-store}, called the store's thread below, owns the state and is the only writer of the cache. Responses and
+ * events reach that thread in the order in which the server sent them, so older data never overwrites newer data. A write of this node is
+ * applied to the cache before its future completes.
  */
 final class CacheSynchronizer implements AutoCloseable {
 

@@ -52,6 +52,7 @@ final class ClaimOperation {
         this.deadline = deadline;
     }
 
+    /** A due task, and the time from which this worker may claim the task. */
     private record ClaimableAt(TaskRecord task, Instant from) {}
 
     List<TaskRecord> run() {
@@ -84,16 +85,18 @@ final class ClaimOperation {
             if (written.code() != Code.BADVERSION && written.code() != Code.NONODE) {
                 deadline.requireOk(written.code());
             }
-            int failed = written.failedIndex();
-            if (failed == 0) {
+            int failedIndex = written.failedIndex();
+            if (failedIndex == 0) {
+                // The first operation has failed: this worker is no longer registered.
                 return List.of();
             }
             // Responses and events arrive in order, so the cache has received all earlier change events after this
             // read.
             deadline.get(
-                    failed < checks
+                    failedIndex < checks
                             ? synchronizer.fetchPaused()
-                            : synchronizer.fetch(claimed.get(failed - checks).id()));
+                            : synchronizer.fetch(
+                                    claimed.get(failedIndex - checks).id()));
         }
         return List.of();
     }

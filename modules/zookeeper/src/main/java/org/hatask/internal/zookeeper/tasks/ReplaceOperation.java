@@ -21,7 +21,9 @@ final class ReplaceOperation {
     private final CacheSynchronizer synchronizer;
     private final TaskCache cache;
 
+    /** Whether the response to an earlier write of this operation was lost. */
     private boolean mayHaveBeenApplied;
+
     private @Nullable Boolean replaced;
 
     ReplaceOperation(

@@ -13,11 +13,11 @@ final class SubmissionRateLimiter {
     private double tokens;
     private long filledNanos;
 
-    SubmissionRateLimiter(int perSecond, int atOnce, LongSupplier nanoTime) {
+    SubmissionRateLimiter(int perSecond, int burst, LongSupplier nanoTime) {
         this.perSecond = perSecond;
-        this.burst = atOnce;
+        this.burst = burst;
         this.nanoTime = nanoTime;
-        this.tokens = atOnce;
+        this.tokens = burst;
         this.filledNanos = nanoTime.getAsLong();
     }
 

@@ -125,13 +125,15 @@ final class SubmitOperation {
         if (written.code() != Code.NODEEXISTS) {
             deadline.requireOk(written.code());
         }
-        int failed = written.failedIndex();
+        // Find the task of the failed operation by counting down. Each task has one operation for its
+        // idempotency key, if there is a key, followed by one operation for its record.
+        int operationsToSkip = written.failedIndex();
         for (TaskRecord task : batch.tasks) {
             String key = layout.idempotencyKeyPath(task);
-            if (key != null && failed-- == 0) {
+            if (key != null && operationsToSkip-- == 0) {
                 return handleExistingKey(batch, task, key, stored);
             }
-            if (failed-- == 0) {
+            if (operationsToSkip-- == 0) {
                 if (batch.mayHaveBeenApplied) {
                     return finish(batch, stored);
                 }

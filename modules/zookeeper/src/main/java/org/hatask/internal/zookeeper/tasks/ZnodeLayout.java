@@ -16,15 +16,16 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the paths of the task store below the cluster's root.
+ * Defines the paths of the task store below the cluster's root. A bucket is one of 64 parent znodes, chosen by a hash of the name, so that
+ * no list of children becomes too long. A worker is a node that claims durable tasks.
  *
  * <ul>
  *   <li>{@code /tasks/<bucket>/<taskId>} holds the record of a task.
  *   <li>{@code /tasks/workers/<worker>} registers a worker, and holds the length of its lease in milliseconds.
  *   <li>{@code /tasks/paused/<name>} marks a paused task name. Each pause also increments the version of the parent.
  *   <li>{@code /tasks/clock} is written to obtain ZooKeeper's time.
- *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of
- *       {@code /tasks}.
+ *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of {@code
+ *       /tasks}.
  * </ul>
  */
 final class ZnodeLayout {

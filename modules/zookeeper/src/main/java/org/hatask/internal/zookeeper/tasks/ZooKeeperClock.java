@@ -10,11 +10,14 @@ import java.util.function.LongSupplier;
  */
 final class ZooKeeperClock {
 
+    /** If the estimate moves back by at most this much, {@link #now} repeats its last result until the estimate has caught up. */
     private static final long MAX_HOLD_MILLIS = 1_000;
 
     private final LongSupplier nanoTime;
     private boolean hasSample;
+    /** ZooKeeper's time minus the local monotonic clock. */
     private long offsetMillis;
+
     private long sampledNanos;
     private long lastReturnedMillis = Long.MIN_VALUE;
 
