@@ -85,7 +85,7 @@ final class DurableConcurrency {
         private static final int ASSUMED_SIZE = 10;
 
         /** The connections that HA Task keeps for itself from a pool other than HikariCP. */
-        private static final int BORROWED = 3;
+        private static final int RESERVED_CONNECTIONS = 3;
 
         /**
          * Returns the pool of the {@code @Primary} data source, or else the smallest pool; null if there is no data
@@ -107,7 +107,7 @@ final class DurableConcurrency {
         private static PoolSize of(@Nullable DataSourcePoolMetadata metadata, boolean borrows) {
             Integer max = metadata == null ? null : metadata.getMax();
             int size = max != null && max > 0 ? max : ASSUMED_SIZE;
-            int kept = borrows && !(metadata instanceof HikariDataSourcePoolMetadata) ? BORROWED : 0;
+            int kept = borrows && !(metadata instanceof HikariDataSourcePoolMetadata) ? RESERVED_CONNECTIONS : 0;
             return new PoolSize(Math.max(1, size - kept), max != null && max > 0);
         }
     }

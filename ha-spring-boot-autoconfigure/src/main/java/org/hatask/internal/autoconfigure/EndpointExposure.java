@@ -34,7 +34,7 @@ enum EndpointExposure {
             return NONE;
         }
         boolean hasConsole = environment.getProperty("ha.console.enabled", Boolean.class, false);
-        return HaDefaults.hasExposedTheEndpoint(environment) && !hasConsole ? OVERVIEW : FULL;
+        return HaDefaults.isEndpointExposedByDefault(environment) && !hasConsole ? OVERVIEW : FULL;
     }
 
     /** Matches {@link #OVERVIEW}. */

@@ -40,9 +40,9 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     /** Runs after the properties are loaded and before logging is configured. */
     static final int AFTER_PROPERTIES = LoggingApplicationListener.DEFAULT_ORDER - 5;
 
-    private static final String INCLUDE = "management.endpoints.web.exposure.include";
-    private static final String ENABLED = "ha.enabled";
-    private static final String SOURCE = "ha-defaults";
+    private static final String EXPOSURE_PROPERTY = "management.endpoints.web.exposure.include";
+    private static final String ENABLED_PROPERTY = "ha.enabled";
+    private static final String SOURCE_NAME = "ha-defaults";
 
     /**
      * The property source of {@code @SpringBootTest}. The source exists even if the test declares no properties, so its
@@ -94,10 +94,10 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
 
     @Override
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
-        add(event.getEnvironment());
+        addDefaults(event.getEnvironment());
     }
 
-    static void add(ConfigurableEnvironment environment) {
+    static void addDefaults(ConfigurableEnvironment environment) {
         if (AheadOfTimeCheck.isAheadOfTime()) {
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
@@ -105,20 +105,22 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             // Only the test itself can override this value. The application's files and environment variables cannot.
             environment
                     .getPropertySources()
-                    .addAfter(TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED, "false")));
+                    .addAfter(
+                            TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
-        if (!isSet(environment, INCLUDE) && isForDevelopment(environment)) {
-            defaults.put(INCLUDE, "health,ha");
+        if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
+            defaults.put(EXPOSURE_PROPERTY, "health,ha");
         }
         if (!hasOtherModulesOfSpringCloud()) {
-            SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> access(environment, defaults, endpoint, "none"));
+            SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> restrictAccess(environment, defaults, endpoint, "none"));
         }
         // The starter does not bring the retry module, so its presence shows that the application uses Resilience4j.
         if (!ClassUtils.isPresent("io.github.resilience4j.retry.Retry", HaDefaults.class.getClassLoader())) {
-            RESILIENCE4J_ENDPOINTS.forEach((endpoint, access) -> access(environment, defaults, endpoint, access));
+            RESILIENCE4J_ENDPOINTS.forEach(
+                    (endpoint, access) -> restrictAccess(environment, defaults, endpoint, access));
         }
-        environment.getPropertySources().addLast(new MapPropertySource(SOURCE, defaults));
+        environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
     }
 
     /**
@@ -126,18 +128,20 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
      * PropertyNameCheck} validates the value later.
      */
     static boolean isStandalone(ConfigurableEnvironment environment) {
-        return "false".equalsIgnoreCase(environment.getProperty(ENABLED));
+        return "false".equalsIgnoreCase(environment.getProperty(ENABLED_PROPERTY));
     }
 
     /**
      * Returns whether the exposure list in effect is the default from this class. A source that was added later can
      * override the default.
      */
-    static boolean hasExposedTheEndpoint(Environment environment) {
+    static boolean isEndpointExposedByDefault(Environment environment) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            if (new Binder(source).bind(INCLUDE, Bindable.listOf(String.class)).isBound()) {
+            if (new Binder(source)
+                    .bind(EXPOSURE_PROPERTY, Bindable.listOf(String.class))
+                    .isBound()) {
                 return source.getUnderlyingSource() instanceof PropertySource<?> propertySource
-                        && propertySource.getName().equals(SOURCE);
+                        && propertySource.getName().equals(SOURCE_NAME);
             }
         }
         return false;
@@ -166,7 +170,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                 .isBound();
     }
 
-    private static void access(
+    private static void restrictAccess(
             ConfigurableEnvironment environment, Map<String, Object> defaults, String endpoint, String access) {
         String prefix = "management.endpoint." + endpoint;
         // Spring Boot rejects 'enabled' together with 'access'. And if the application has closed all endpoints, a

@@ -72,7 +72,7 @@ public class HaEndpointAutoConfiguration {
     OperationFilter<WebOperation> haWebOperationFilter(ApplicationContext context) {
         return (operation, endpoint, defaultAccess) -> {
             Environment environment = context.getEnvironment();
-            if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.hasExposedTheEndpoint(environment)) {
+            if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.isEndpointExposedByDefault(environment)) {
                 return true;
             }
             return hasExactGuard(context)

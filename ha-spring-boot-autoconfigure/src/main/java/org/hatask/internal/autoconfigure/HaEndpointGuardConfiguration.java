@@ -48,12 +48,12 @@ import reactor.core.publisher.Mono;
 @ConditionalOnAvailableEndpoint(endpoint = HaEndpoint.class)
 class HaEndpointGuardConfiguration {
 
-    private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+    private static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     @Bean
     EndpointGuard haEndpointGuard(ConfigurableEnvironment environment) {
         return new EndpointGuard(
-                HaDefaults.hasExposedTheEndpoint(environment),
+                HaDefaults.isEndpointExposedByDefault(environment),
                 Stream.of("ha.node.host", "server.address", "management.server.address")
                         .map(property -> environment.getProperty(property, ""))
                         .filter(StringUtils::hasText));
@@ -144,7 +144,7 @@ class HaEndpointGuardConfiguration {
         private static EndpointGuard.EndpointRequest toGuardRequest(HttpServletRequest request) {
             HttpServletRequest received = received(request);
             return new EndpointGuard.EndpointRequest(
-                    !READING.contains(request.getMethod()),
+                    !READ_METHODS.contains(request.getMethod()),
                     request.getUserPrincipal() != null,
                     received.getProtocol().equals("HTTP/1.0") ? null : received.getLocalAddr(),
                     received.getHeader("Host"),
@@ -196,7 +196,7 @@ class HaEndpointGuardConfiguration {
                 ServerHttpRequest request, boolean loggedIn, boolean behindProxy) {
             InetSocketAddress local = request.getLocalAddress();
             return new EndpointGuard.EndpointRequest(
-                    !READING.contains(request.getMethod().name()),
+                    !READ_METHODS.contains(request.getMethod().name()),
                     loggedIn,
                     behindProxy || local == null || local.isUnresolved()
                             ? null

@@ -35,7 +35,7 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
      * The beans that calls pass through. They are destroyed after all beans with tasks, and therefore after all
      * callers of those beans.
      */
-    private static final List<String> ENGINE = List.of("haDispatcher", "haTasks");
+    private static final List<String> ENGINE_BEAN_NAMES = List.of("haDispatcher", "haTasks");
 
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<TaskDefinitionFactory> definitions;
@@ -75,7 +75,7 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         if (target == null) {
             return bean;
         }
-        ENGINE.forEach(name -> beans.registerDependentBean(name, beanName));
+        ENGINE_BEAN_NAMES.forEach(name -> beans.registerDependentBean(name, beanName));
         if (ScopedProxyUtils.isScopedTarget(beanName)
                 && beans.containsBean(ScopedProxyUtils.getOriginalBeanName(beanName))) {
             return behindScopedProxy(bean, ScopedProxyUtils.getOriginalBeanName(beanName), target);

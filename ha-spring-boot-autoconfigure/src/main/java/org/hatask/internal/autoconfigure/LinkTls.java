@@ -19,7 +19,7 @@ final class LinkTls implements Supplier<ClientTls> {
 
     private static final Logger log = LoggerFactory.getLogger(LinkTls.class);
 
-    private volatile ClientTls current = ClientTls.platformDefault();
+    private volatile ClientTls currentSettings = ClientTls.platformDefault();
 
     static LinkTls of(@Nullable String bundle, @Nullable SslBundles bundles, Environment environment) {
         LinkTls tls = new LinkTls();
@@ -32,7 +32,7 @@ final class LinkTls implements Supplier<ClientTls> {
         if (shared != null) {
             tls.useBundle(shared, bundles, false);
         } else if (server != null) {
-            tls.current = client(server.bundle(bundles), false);
+            tls.currentSettings = client(server.bundle(bundles), false);
         }
         return tls;
     }
@@ -43,10 +43,10 @@ final class LinkTls implements Supplier<ClientTls> {
                     + "' is configured, but the application has no SSL bundles. Do not exclude Spring Boot's "
                     + "SslAutoConfiguration.");
         }
-        current = client(bundles.getBundle(name), required);
+        currentSettings = client(bundles.getBundle(name), required);
         bundles.addBundleUpdateHandler(name, reloaded -> {
             try {
-                current = client(reloaded, required);
+                currentSettings = client(reloaded, required);
                 log.info("New links use the reloaded SSL bundle '{}'", name);
             } catch (RuntimeException e) {
                 log.error(
@@ -65,6 +65,6 @@ final class LinkTls implements Supplier<ClientTls> {
 
     @Override
     public ClientTls get() {
-        return current;
+        return currentSettings;
     }
 }

@@ -16,12 +16,12 @@ import org.springframework.util.ClassUtils;
  */
 record ServerTls(Ssl settings) {
 
-    private static final boolean POSSIBLE =
+    private static final boolean SSL_CLASS_PRESENT =
             ClassUtils.isPresent("org.springframework.boot.web.server.Ssl", ServerTls.class.getClassLoader());
 
     /** Returns the settings, or null if the server does not use TLS. */
     static @Nullable ServerTls of(Environment environment) {
-        if (!POSSIBLE) {
+        if (!SSL_CLASS_PRESENT) {
             return null;
         }
         Ssl own = Binder.get(environment).bind("server.ssl", Ssl.class).orElse(null);

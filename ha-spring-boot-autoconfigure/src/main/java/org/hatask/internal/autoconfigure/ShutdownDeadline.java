@@ -72,7 +72,7 @@ final class ShutdownDeadline
             CoordinationServer.class);
 
     private final ApplicationContext context;
-    private final Set<String> managed = ConcurrentHashMap.newKeySet();
+    private final Set<String> managedBeanNames = ConcurrentHashMap.newKeySet();
     private final CountDownLatch phasesEnded = new CountDownLatch(1);
 
     /** The end of the drain as a {@link System#nanoTime} value; null until the context starts to close. */
@@ -146,7 +146,7 @@ final class ShutdownDeadline
     @Override
     public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {
         if (name.startsWith("ha") && isSlowToClose(type)) {
-            managed.add(name);
+            managedBeanNames.add(name);
             definition.registerExternallyManagedDestroyMethod("close");
         }
     }
@@ -159,7 +159,7 @@ final class ShutdownDeadline
     @Override
     public void postProcessBeforeDestruction(Object bean, String name) {
         phasesEnded.countDown();
-        if (!managed.contains(name)) {
+        if (!managedBeanNames.contains(name)) {
             return;
         }
         Thread closing = startClosing((AutoCloseable) bean, "bean " + name);

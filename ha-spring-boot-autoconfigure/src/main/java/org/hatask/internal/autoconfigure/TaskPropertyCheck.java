@@ -20,7 +20,7 @@ import org.springframework.core.env.Environment;
 final class TaskPropertyCheck {
 
     private static final ConfigurationPropertyName TASKS = ConfigurationPropertyName.of("ha.tasks");
-    private static final int NAME = TASKS.getNumberOfElements();
+    private static final int TASK_NAME_INDEX = TASKS.getNumberOfElements();
 
     private static final Set<String> ATTRIBUTES = Arrays.stream(TaskOverride.class.getRecordComponents())
             .map(component -> component.getName().toLowerCase(Locale.ROOT))
@@ -44,12 +44,12 @@ final class TaskPropertyCheck {
 
     private static void check(ConfigurationPropertyName property, Collection<String> tasks) {
         int last = property.getNumberOfElements();
-        if (last > NAME + 1 && ATTRIBUTES.contains(property.getElement(NAME + 1, Form.UNIFORM))) {
+        if (last > TASK_NAME_INDEX + 1 && ATTRIBUTES.contains(property.getElement(TASK_NAME_INDEX + 1, Form.UNIFORM))) {
             return;
         }
         // Without brackets, each dot in the task name starts a new element.
-        StringBuilder name = new StringBuilder(property.getElement(NAME, Form.UNIFORM));
-        for (int i = NAME + 1; i < last; i++) {
+        StringBuilder name = new StringBuilder(property.getElement(TASK_NAME_INDEX, Form.UNIFORM));
+        for (int i = TASK_NAME_INDEX + 1; i < last; i++) {
             name.append('.').append(property.getElement(i, Form.UNIFORM));
             for (String task : tasks) {
                 if (uniform(task).contentEquals(name)) {

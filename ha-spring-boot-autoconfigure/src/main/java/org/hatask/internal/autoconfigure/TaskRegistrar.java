@@ -43,7 +43,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
 
     private final ConfigurableListableBeanFactory beans;
     private final HaTaskBeanPostProcessor processor;
-    private final TaskDefinitionFactory definitions;
+    private final TaskDefinitionFactory definitionFactory;
     private final Set<String> configuredNames;
     private final Environment environment;
     private volatile @Nullable TaskRegistry registry;
@@ -62,7 +62,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             Environment environment) {
         this.beans = beans;
         this.processor = processor;
-        this.definitions = definitions;
+        this.definitionFactory = definitions;
         this.configuredNames = configuredNames;
         this.environment = environment;
     }
@@ -86,9 +86,9 @@ final class TaskRegistrar implements SmartInitializingSingleton {
         for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
             if (type != null && processor.hasTasks(type)) {
-                checkShared(beanName, type);
+                requireSharedScope(beanName, type);
                 Collection<TaskDefinition> tasks =
-                        definitions.definitions(beanName, type).values();
+                        definitionFactory.definitions(beanName, type).values();
                 checkProxied(beanName, tasks);
                 tasks.forEach(task -> add(byName, task));
             }
@@ -110,7 +110,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
      * Rejects beans with per-caller state. Another node would execute the task on its own instance, which lacks that
      * state.
      */
-    private void checkShared(String beanName, Class<?> type) {
+    private void requireSharedScope(String beanName, Class<?> type) {
         String target = ScopedProxyUtils.getTargetBeanName(beanName);
         String definitionName = beans.containsBeanDefinition(target) ? target : beanName;
         String scope = beans.containsBeanDefinition(definitionName)

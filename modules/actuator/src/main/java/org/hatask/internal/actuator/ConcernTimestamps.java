@@ -13,7 +13,7 @@ import org.hatask.internal.actuator.HaReport.Concern;
  */
 final class ConcernTimestamps {
 
-    private Map<String, Instant> seen = Map.of();
+    private Map<String, Instant> firstSeenTimes = Map.of();
 
     /**
      * Returns the concerns with their start times.
@@ -21,8 +21,8 @@ final class ConcernTimestamps {
      * @param concerns all current concerns
      */
     synchronized List<Concern> addStartTimes(List<Concern> concerns, Instant now) {
-        Map<String, Instant> before = seen;
-        seen = new HashMap<>();
+        Map<String, Instant> before = firstSeenTimes;
+        firstSeenTimes = new HashMap<>();
         return concerns.stream()
                 .map(concern -> {
                     if (concern.since() != null) {
@@ -30,7 +30,7 @@ final class ConcernTimestamps {
                     }
                     // Ignore numbers, because a concern stays the same when a count in its text changes.
                     String key = concern.node() + " " + concern.text().replaceAll("\\d+", "");
-                    Instant since = seen.computeIfAbsent(key, any -> before.getOrDefault(key, now));
+                    Instant since = firstSeenTimes.computeIfAbsent(key, any -> before.getOrDefault(key, now));
                     return new Concern(
                             concern.severity(),
                             concern.node(),

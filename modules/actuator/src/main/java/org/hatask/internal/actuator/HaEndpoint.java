@@ -24,14 +24,14 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 public class HaEndpoint {
 
     private final HaReporter reporter;
-    private final CommandHandler operations;
+    private final CommandHandler commandHandler;
     private final GroupCommandHandler groups;
     private final DurableTaskOperations durable;
 
     public HaEndpoint(
             HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, DurableTaskOperations durable) {
         this.reporter = reporter;
-        this.operations = operations;
+        this.commandHandler = operations;
         this.groups = groups;
         this.durable = durable;
     }
@@ -125,7 +125,7 @@ public class HaEndpoint {
             return new WebEndpointResponse<>(problem, 400);
         }
         CommandHandler.Command command = new CommandHandler.Command(kind, node.strip(), epoch, nameOf(caller), why);
-        OperatorAction result = (group == null ? operations.submit(command) : groups.submit(command, group)).join();
+        OperatorAction result = (group == null ? commandHandler.submit(command) : groups.submit(command, group)).join();
         return new WebEndpointResponse<>(result, status(result));
     }
 

@@ -63,7 +63,7 @@ final class MemberReporter {
                 view.isMaster(node) ? Role.MASTER : Role.WORKER,
                 partitionCountsByGroup,
                 node.state().name(),
-                drained(view.commands().drained().get(node.id())),
+                drainInfo(view.commands().drained().get(node.id())),
                 health(node),
                 node.masterEligible(),
                 node.acceptsTasks(),
@@ -74,7 +74,7 @@ final class MemberReporter {
                 report == null ? null : report.inFlight(),
                 running == null || running.isEmpty() ? null : running.get(0),
                 running,
-                tasksNotHere(node));
+                tasksMissingOnThisNode(node));
     }
 
     /** Returns whether the master's last heartbeat reports that its lease has expired. */
@@ -113,7 +113,7 @@ final class MemberReporter {
                         report.heapMax() < 0 ? null : report.heapMax());
     }
 
-    private static HaReport.@Nullable DrainInfo drained(OperatorCommands.@Nullable DrainCommand drain) {
+    private static HaReport.@Nullable DrainInfo drainInfo(OperatorCommands.@Nullable DrainCommand drain) {
         return drain == null ? null : new HaReport.DrainInfo(drain.at(), drain.by(), drain.why());
     }
 
@@ -122,7 +122,7 @@ final class MemberReporter {
         return new HaReport.HealthInfo(condition.status().name(), condition.reason(), condition.since());
     }
 
-    private @Nullable List<String> tasksNotHere(Node node) {
+    private @Nullable List<String> tasksMissingOnThisNode(Node node) {
         TaskRegistry localTasks = registry.get();
         return node.tasks() == null
                 ? null

@@ -34,7 +34,7 @@ public final class OutageLog implements SmartLifecycle {
     private volatile @Nullable ScheduledExecutorService timer;
 
     private int failedChecks;
-    private final Set<TaskCategory> logged = EnumSet.noneOf(TaskCategory.class);
+    private final Set<TaskCategory> loggedOutages = EnumSet.noneOf(TaskCategory.class);
 
     public OutageLog(HaReporter reporter) {
         this(reporter::status);
@@ -53,17 +53,17 @@ public final class OutageLog implements SmartLifecycle {
             }
         });
         failedChecks = blocked.isEmpty() ? 0 : failedChecks + 1;
-        String recovered = logged.stream()
+        String recovered = loggedOutages.stream()
                 .filter(category -> !blocked.contains(category))
                 .map(TaskCategory::name)
                 .collect(Collectors.joining(" and "));
         if (!recovered.isEmpty()) {
             log.info("{} tasks can run again", recovered);
-            logged.retainAll(blocked);
+            loggedOutages.retainAll(blocked);
         }
-        if (failedChecks > TOLERATED_CHECKS && !blocked.equals(logged)) {
+        if (failedChecks > TOLERATED_CHECKS && !blocked.equals(loggedOutages)) {
             log.warn("Task outage in the cluster: {}. {}", now.summary(), reasons(now));
-            logged.addAll(blocked);
+            loggedOutages.addAll(blocked);
         }
     }
 

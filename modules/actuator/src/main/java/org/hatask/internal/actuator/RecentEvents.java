@@ -48,7 +48,7 @@ public final class RecentEvents implements ClusterListener {
     private final Map<String, HaReport.DepartureInfo> departed = new LinkedHashMap<>();
 
     /** The incarnations of the members whose last health status was UNREACHABLE. */
-    private final Set<String> unreachable = new HashSet<>();
+    private final Set<String> unreachableIncarnations = new HashSet<>();
 
     /**
      * Creates the recorder.
@@ -86,7 +86,8 @@ public final class RecentEvents implements ClusterListener {
                     .findFirst()
                     .ifPresentOrElse(old -> recordStateChange(old, node), () -> recordJoin(node));
         }
-        unreachable.retainAll(after.members().stream().map(Node::incarnation).toList());
+        unreachableIncarnations.retainAll(
+                after.members().stream().map(Node::incarnation).toList());
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
             add(
@@ -161,7 +162,7 @@ public final class RecentEvents implements ClusterListener {
         Master last = before.master() != null ? before.master() : before.formerMaster();
         boolean wasMaster = last != null && last.is(node)
                 || before.assignment().leaders().stream().anyMatch(leader -> leader.is(node));
-        return wasMaster || unreachable.contains(node.incarnation())
+        return wasMaster || unreachableIncarnations.contains(node.incarnation())
                 ? HaReport.Departure.VANISHED
                 : HaReport.Departure.UNKNOWN;
     }
@@ -183,9 +184,9 @@ public final class RecentEvents implements ClusterListener {
     synchronized void on(NodeHealthChangedEvent event) {
         boolean healthy = event.after() == NodeHealthChangedEvent.Status.UP;
         if (event.after() == NodeHealthChangedEvent.Status.UNREACHABLE) {
-            unreachable.add(event.node().incarnation());
+            unreachableIncarnations.add(event.node().incarnation());
         } else {
-            unreachable.remove(event.node().incarnation());
+            unreachableIncarnations.remove(event.node().incarnation());
         }
         add(
                 HaReport.EventKind.HEALTH,

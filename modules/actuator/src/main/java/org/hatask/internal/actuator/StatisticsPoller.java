@@ -85,7 +85,7 @@ final class StatisticsPoller {
         /** Completes with the response to the current request, or with an empty array after the timeout. */
         private CompletableFuture<byte[]> responseOrTimeout = new CompletableFuture<>();
 
-        private volatile @Nullable CachedStatistics last;
+        private volatile @Nullable CachedStatistics lastResponse;
 
         synchronized CompletableFuture<byte[]> poll(Node node, long now) {
             if (request == null || now - requestedNanos >= PERIOD_NANOS) {
@@ -93,12 +93,12 @@ final class StatisticsPoller {
                 CompletableFuture<byte[]> current = transport.apply(node);
                 if (current != request) {
                     request = current;
-                    current.thenAccept(json -> last = new CachedStatistics(json, nanoTime.getAsLong()));
+                    current.thenAccept(json -> lastResponse = new CachedStatistics(json, nanoTime.getAsLong()));
                     responseOrTimeout =
                             current.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                 }
             }
-            CachedStatistics cached = last;
+            CachedStatistics cached = lastResponse;
             return cached != null && now - cached.atNanos() <= MAX_AGE_NANOS
                     ? CompletableFuture.completedFuture(cached.json())
                     : responseOrTimeout;

@@ -36,7 +36,7 @@ final class StatusEvaluator {
 
     private final StatusInput input;
     private final Map<TaskCategory, Boolean> canRun = new EnumMap<>(TaskCategory.class);
-    private final List<Concern> found = new ArrayList<>();
+    private final List<Concern> concerns = new ArrayList<>();
 
     /**
      * The input of an evaluation.
@@ -97,16 +97,16 @@ final class StatusEvaluator {
                         node.at(),
                         "Restart the node. This concern expires after an hour"));
         checkFailures();
-        found.sort(Comparator.comparing(Concern::severity).reversed());
+        concerns.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity =
-                found.isEmpty() ? Severity.INFO : found.get(0).severity();
+                concerns.isEmpty() ? Severity.INFO : concerns.get(0).severity();
         StatusLevel level =
                 switch (highestSeverity) {
                     case INFO -> StatusLevel.OK;
                     case WARNING -> StatusLevel.DEGRADED;
                     case CRITICAL -> StatusLevel.OUTAGE;
                 };
-        List<Concern> dated = firstSeen.addStartTimes(found, input.now());
+        List<Concern> dated = firstSeen.addStartTimes(concerns, input.now());
         return new HaReport.ClusterStatus(
                 level, level == StatusLevel.OK ? null : earliest(dated, highestSeverity), summary(), canRun, dated);
     }
@@ -116,7 +116,7 @@ final class StatusEvaluator {
     private void evaluate(TaskCategory category, @Nullable Concern problem) {
         canRun.put(category, problem == null);
         if (problem != null) {
-            found.add(problem);
+            concerns.add(problem);
         }
     }
 
@@ -215,7 +215,7 @@ final class StatusEvaluator {
                         "Check that the node is running and that its address is correct"))
                 .forEach(problems::add);
         canRun.put(TaskCategory.GROUP, problems.isEmpty());
-        found.addAll(problems);
+        concerns.addAll(problems);
     }
 
     private boolean blocksGroups(HaReport.MemberInfo node) {
@@ -346,7 +346,7 @@ final class StatusEvaluator {
     private void checkEngine() {
         Supervisor.EngineFailure failure = input.engineFailure();
         if (failure != null) {
-            found.add(critical(
+            concerns.add(critical(
                     Runbook.ENGINE_FAILED,
                     input.self().id(),
                     "has a failed engine and leaves the cluster: " + failure.reason(),
@@ -441,11 +441,11 @@ final class StatusEvaluator {
 
     private void warn(
             Runbook runbook, @Nullable String node, String text, @Nullable Instant since, @Nullable String advice) {
-        found.add(new Concern(Severity.WARNING, node, text, since, advice, runbook.anchor()));
+        concerns.add(new Concern(Severity.WARNING, node, text, since, advice, runbook.anchor()));
     }
 
     private void inform(String node, String text, @Nullable Instant since) {
-        found.add(new Concern(Severity.INFO, node, text, since, null, Runbook.NODE_DRAINED.anchor()));
+        concerns.add(new Concern(Severity.INFO, node, text, since, null, Runbook.NODE_DRAINED.anchor()));
     }
 
     private static @Nullable Instant earliest(List<Concern> concerns, Severity severity) {

@@ -17,7 +17,7 @@ final class TaskCountsCache {
 
     private final Supplier<TaskCounts> store;
     private final LongSupplier nanoTime;
-    private @Nullable TaskCounts last;
+    private @Nullable TaskCounts cachedCounts;
     private long lastNanos;
     private long tookNanos;
 
@@ -28,14 +28,14 @@ final class TaskCountsCache {
 
     synchronized TaskCounts get() {
         long start = nanoTime.getAsLong();
-        TaskCounts cached = last;
+        TaskCounts cached = cachedCounts;
         if (cached != null && start - lastNanos < TTL_FACTOR * tookNanos) {
             return cached;
         }
         TaskCounts fresh = store.get();
         lastNanos = nanoTime.getAsLong();
         tookNanos = lastNanos - start;
-        last = fresh;
+        cachedCounts = fresh;
         return fresh;
     }
 }

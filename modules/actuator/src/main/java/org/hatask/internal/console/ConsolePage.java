@@ -39,7 +39,7 @@ public final class ConsolePage {
 
     private final String template;
     private final String endpoint;
-    private final boolean commands;
+    private final boolean acceptsCommands;
 
     /**
      * Creates the page.
@@ -50,7 +50,7 @@ public final class ConsolePage {
      */
     public ConsolePage(@Nullable String endpoint, boolean commands) {
         this.endpoint = endpoint == null ? "" : endpoint.substring(1);
-        this.commands = commands;
+        this.acceptsCommands = commands;
         try {
             this.template = new ClassPathResource("org/hatask/internal/console/page.html")
                     .getContentAsString(StandardCharsets.UTF_8);
@@ -60,7 +60,7 @@ public final class ConsolePage {
     }
 
     boolean acceptsCommands() {
-        return commands;
+        return acceptsCommands;
     }
 
     /**
@@ -70,7 +70,7 @@ public final class ConsolePage {
      */
     public String html(@Nullable CsrfHeader token) {
         return template.replace("{endpoint}", HtmlUtils.htmlEscape(endpoint))
-                .replace("{commands}", Boolean.toString(commands))
+                .replace("{commands}", Boolean.toString(acceptsCommands))
                 .replace("{token-header}", token == null ? "" : HtmlUtils.htmlEscape(token.header()))
                 .replace("{token}", token == null ? "" : HtmlUtils.htmlEscape(token.value()));
     }

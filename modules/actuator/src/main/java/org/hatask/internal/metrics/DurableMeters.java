@@ -31,7 +31,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     private final Supplier<MeterRegistry> registry;
     private final ThreadPoolExecutor refreshExecutor;
     private final TaskCountsRefresher refresher;
-    private volatile @Nullable Counter reassigned;
+    private volatile @Nullable Counter reassignedTasks;
     private volatile boolean running;
 
     /**
@@ -52,7 +52,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
     @Override
     public void start() {
-        if (manager.isRunning() && reassigned == null) {
+        if (manager.isRunning() && reassignedTasks == null) {
             bindTo(registry.get());
         }
         if (manager.isRunning() || manager.hasScheduledTasks()) {
@@ -93,7 +93,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
         FunctionCounter.builder("ha.durable.superseded", manager, TaskManager::supersededOutcomes)
                 .description("Results that this node dropped because the task was reassigned or already finished")
                 .register(meters);
-        reassigned = Counter.builder("ha.durable.reassigned")
+        reassignedTasks = Counter.builder("ha.durable.reassigned")
                 .description("Durable tasks that this node recovered from lost nodes")
                 .register(meters);
     }
@@ -107,8 +107,8 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
     /** Counts a durable task that was recovered from a lost node. */
     @EventListener
-    public void reassigned(TaskReassignedEvent event) {
-        Counter counter = reassigned;
+    public void reassignedTasks(TaskReassignedEvent event) {
+        Counter counter = reassignedTasks;
         if (counter != null) {
             counter.increment();
         }

@@ -31,7 +31,7 @@ import org.hatask.internal.link.ReportListener;
 public final class PeerMeters implements MeterBinder, ClusterListener, ReportListener {
 
     private final Supplier<ClusterView> view;
-    private final NodeHealthGate fitness;
+    private final NodeHealthGate healthGate;
     private final Supplier<List<LinkInfo>> links;
     private final List<MeterRegistry> registries = new ArrayList<>();
     private final Map<String, NodeMeters> peers = new HashMap<>();
@@ -43,12 +43,12 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
      * Creates the meters.
      *
      * @param view supplies the current cluster view
-     * @param fitness provides the health of nodes
+     * @param healthGate provides the health of nodes
      * @param links supplies the current links
      */
-    public PeerMeters(Supplier<ClusterView> view, NodeHealthGate fitness, Supplier<List<LinkInfo>> links) {
+    public PeerMeters(Supplier<ClusterView> view, NodeHealthGate healthGate, Supplier<List<LinkInfo>> links) {
         this.view = view;
-        this.fitness = fitness;
+        this.healthGate = healthGate;
         this.links = links;
     }
 
@@ -111,7 +111,7 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     private Status status(String id) {
         return view.get()
                 .member(id)
-                .map(node -> fitness.condition(node).status())
+                .map(node -> healthGate.condition(node).status())
                 .orElse(Status.UNREACHABLE);
     }
 

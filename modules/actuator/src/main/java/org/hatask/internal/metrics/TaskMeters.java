@@ -40,7 +40,7 @@ final class TaskMeters {
 
     private static final Duration[] NO_BUCKETS = {};
 
-    private static final CallResult[] ENDINGS = CallResult.values();
+    private static final CallResult[] CALL_RESULTS = CallResult.values();
     private static final Outcome.OutcomeKind[] KINDS = Outcome.OutcomeKind.values();
     private static final AttemptOrigin[] ORIGINS = AttemptOrigin.values();
     private static final RetryReason[] RETRY_REASONS = RetryReason.values();
@@ -48,7 +48,7 @@ final class TaskMeters {
 
     private final Supplier<MeterRegistry> registry;
     private final Tags tags;
-    private final LazyMeters<Timer> calls = new LazyMeters<>(ENDINGS.length, this::newCalls);
+    private final LazyMeters<Timer> calls = new LazyMeters<>(CALL_RESULTS.length, this::newCalls);
     private final LazyMeters<Timer> attempts = new LazyMeters<>(2 * KINDS.length, this::newAttempts);
     private final LazyMeters<Timer> executions = new LazyMeters<>(ORIGINS.length * KINDS.length, this::newExecutions);
     private final LazyMeters<Counter> retries = new LazyMeters<>(RETRY_REASONS.length, this::newRetries);
@@ -112,7 +112,7 @@ final class TaskMeters {
         return timer(
                 "ha.task.calls",
                 "Calls as measured by the caller, including all attempts and backoff",
-                Tags.of("outcome", StateGauges.tag(ENDINGS[ending])),
+                Tags.of("outcome", StateGauges.tag(CALL_RESULTS[ending])),
                 BUCKETS);
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class DeclaredTypeScanner {
 
     private final Shapes shapes;
-    private final Set<ValuePosition> seen = new HashSet<>();
+    private final Set<ValuePosition> seenPositions = new HashSet<>();
     private final Set<Class<?>> classes = new HashSet<>();
     private @Nullable ValueCodecException problem;
 
@@ -36,16 +36,16 @@ final class DeclaredTypeScanner {
         types.forEach(type -> scanner.scan(shapes.position(type), null));
         int known;
         do {
-            known = scanner.seen.size();
-            for (ValuePosition position : List.copyOf(scanner.seen)) {
+            known = scanner.seenPositions.size();
+            for (ValuePosition position : List.copyOf(scanner.seenPositions)) {
                 position.declared().arguments().forEach(argument -> scanner.scan(shapes.position(argument), null));
             }
-        } while (known < scanner.seen.size());
+        } while (known < scanner.seenPositions.size());
         return scanner.classes;
     }
 
     private void scan(ValuePosition position, @Nullable MemberPath path) {
-        if (!seen.add(position)) {
+        if (!seenPositions.add(position)) {
             return;
         }
         Class<?> type = position.declared().raw();

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
 final class DecodingBudget {
 
     /** The steps that every input may use, regardless of its size. They take a fraction of a second. */
-    private static final long BASE = 20_000_000;
+    private static final long BASE_STEPS = 20_000_000;
 
-    private static final long PER_BYTE = 32;
+    private static final long STEPS_PER_BYTE = 32;
 
     /**
      * The characters that the exceptions of every input may print. Text needs memory, so this limit is much lower than
@@ -54,10 +54,10 @@ final class DecodingBudget {
     private static final long PRINTED_PER_BYTE = 8;
 
     /** A real cycle repeats its work until the stack overflows, which takes about this many rounds. */
-    private static final long ROUNDS = 1000;
+    private static final long CYCLE_ROUNDS = 1000;
 
     /** The result of walking an object is cached if the walk costs at least this many steps. */
-    private static final long LARGE = 1000;
+    private static final long MIN_CACHED_STEPS = 1000;
 
     /** Hash tables keep colliding keys of one of these classes in a balanced tree. */
     private static final Set<Class<?>> SIMPLE_KEYS = Set.of(String.class, Integer.class, Long.class, UUID.class);
@@ -66,12 +66,12 @@ final class DecodingBudget {
      * The class name prefix of {@code Set.of} and {@code Map.of}, which probe linearly in a table with two slots per
      * key.
      */
-    private static final String PROBING = "java.util.ImmutableCollections";
+    private static final String LINEAR_PROBING_PREFIX = "java.util.ImmutableCollections";
 
     private final AllowedClasses allowed;
     private final long limit;
-    private long spent;
-    private long printable;
+    private long spentSteps;
+    private long printableCharacters;
 
     /** The total length of the constructor arguments of each exception, including the message. */
     private final Map<Throwable, Long> messages = new IdentityHashMap<>(0);
@@ -88,19 +88,19 @@ final class DecodingBudget {
      * The cached results for the large objects of the current walk. The cache lets an exponential walk exhaust the
      * budget quickly.
      */
-    private @Nullable Map<Object, WalkResult> walked;
+    private @Nullable Map<Object, WalkResult> walkResults;
 
     private record WalkResult(long charged, long steps) {}
 
     DecodingBudget(AllowedClasses allowed, int inputLength, int divisor) {
         this.allowed = allowed;
-        this.limit = (BASE + PER_BYTE * inputLength) / divisor;
-        this.printable = PRINTED_BASE + PRINTED_PER_BYTE * inputLength;
+        this.limit = (BASE_STEPS + STEPS_PER_BYTE * inputLength) / divisor;
+        this.printableCharacters = PRINTED_BASE + PRINTED_PER_BYTE * inputLength;
     }
 
     void charge(long steps) throws ValueCodecException {
-        spent += Math.min(steps, limit + 1);
-        if (spent > limit) {
+        spentSteps += Math.min(steps, limit + 1);
+        if (spentSteps > limit) {
             throw tooExpensive();
         }
     }
@@ -131,9 +131,9 @@ final class DecodingBudget {
     /** Charges a call of the method on a value, and returns the steps of the worst case. */
     long chargeCall(ObjectMethod method, @Nullable Object value) throws ValueCodecException {
         metCycle = false;
-        walked = null;
+        walkResults = null;
         long steps = walk(method, value, 0);
-        if (metCycle && steps > limit / ROUNDS) {
+        if (metCycle && steps > limit / CYCLE_ROUNDS) {
             throw tooExpensive();
         }
         return steps;
@@ -142,8 +142,8 @@ final class DecodingBudget {
     /** Charges the conversion of a value to text, and returns the estimated length. Here one step is one character. */
     long chargePrint(@Nullable Object value) throws ValueCodecException {
         long characters = chargeCall(ObjectMethod.PRINT, value);
-        printable -= characters;
-        if (printable < 0) {
+        printableCharacters -= characters;
+        if (printableCharacters < 0) {
             throw new ValueCodecException(
                     "is an exception whose fields are too long to print for its size, because of shared "
                             + "references; store ids in the exception instead of objects");
@@ -175,22 +175,22 @@ final class DecodingBudget {
                     "contains itself or is nested too deeply to be hashed, compared or printed; use a List, "
                             + "or use ids as set elements and map keys");
         }
-        WalkResult cached = walked == null ? null : walked.get(value);
+        WalkResult cached = walkResults == null ? null : walkResults.get(value);
         if (cached != null) {
             charge(cached.charged());
             return cached.steps();
         }
-        long before = spent;
+        long before = spentSteps;
         long steps = JdkTypes.isJdkClass(value.getClass())
                 ? 1 + walkContent(method, value, depth + 1)
                 : walkFields(method, value, depth);
         if (method == ObjectMethod.PRINT && value instanceof Throwable error) {
             steps += chargeAndReturn(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
         }
-        if (spent - before >= LARGE) {
-            Map<Object, WalkResult> large = walked == null ? new IdentityHashMap<>() : walked;
-            large.put(value, new WalkResult(spent - before, steps));
-            walked = large;
+        if (spentSteps - before >= MIN_CACHED_STEPS) {
+            Map<Object, WalkResult> large = walkResults == null ? new IdentityHashMap<>() : walkResults;
+            large.put(value, new WalkResult(spentSteps - before, steps));
+            walkResults = large;
         }
         return steps;
     }
@@ -337,7 +337,7 @@ final class DecodingBudget {
     }
 
     private static boolean usesLinearProbing(Object container) {
-        return container.getClass().getName().startsWith(PROBING);
+        return container.getClass().getName().startsWith(LINEAR_PROBING_PREFIX);
     }
 
     /** Returns whether a container hashes or compares the elements or keys that are added. */
@@ -398,10 +398,10 @@ final class DecodingBudget {
 
         @Override
         public void add(int index) throws ValueCodecException {
-            long before = spent;
+            long before = spentSteps;
             chargeCall(method, keys[index]);
             int comparisons = Integer.SIZE - Integer.numberOfLeadingZeros(index);
-            long steps = spent - before;
+            long steps = spentSteps - before;
             // Most comparisons end with the smaller key, but one may read all of a large key near the root.
             charge(steps * comparisons + heaviest / 16);
             heaviest = Math.max(heaviest, steps);

@@ -31,16 +31,16 @@ final class ExceptionWritePlan {
         TEXT_ONLY
     }
 
-    private final Set<StateField> omitted = new HashSet<>();
+    private final Set<StateField> omittedFields = new HashSet<>();
     private final Map<Throwable, MessageMode> messages = new IdentityHashMap<>(0);
-    private boolean wholeFields;
+    private boolean omitsWholeFields;
 
     boolean omits(StateField field) {
-        return omitted.contains(field);
+        return omittedFields.contains(field);
     }
 
     boolean omitsAny() {
-        return !omitted.isEmpty();
+        return !omittedFields.isEmpty();
     }
 
     /**
@@ -48,8 +48,8 @@ final class ExceptionWritePlan {
      * omitted.
      */
     boolean omit(ValueCodecException problem) {
-        StateField field = problem.omittableField(wholeFields);
-        return field != null && omitted.add(field);
+        StateField field = problem.omittableField(omitsWholeFields);
+        return field != null && omittedFields.add(field);
     }
 
     /**
@@ -57,11 +57,11 @@ final class ExceptionWritePlan {
      * Returns false if the plan has already switched or omits nothing.
      */
     boolean omitWholeFields() {
-        if (wholeFields || omitted.isEmpty()) {
+        if (omitsWholeFields || omittedFields.isEmpty()) {
             return false;
         }
-        wholeFields = true;
-        omitted.clear();
+        omitsWholeFields = true;
+        omittedFields.clear();
         return true;
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardReference {
 
-    private final List<Action> waiting = new ArrayList<>();
+    private final List<Action> waitingActions = new ArrayList<>();
     private @Nullable Object object;
 
     /** Receives the object when the reference is resolved. */
@@ -32,7 +32,7 @@ final class ForwardReference {
         if (object != null) {
             action.accept(object);
         } else {
-            waiting.add(action);
+            waitingActions.add(action);
         }
     }
 
@@ -42,10 +42,10 @@ final class ForwardReference {
             return;
         }
         object = resolved;
-        for (Action action : waiting) {
+        for (Action action : waitingActions) {
             action.accept(resolved);
         }
-        waiting.clear();
+        waitingActions.clear();
     }
 
     /** Returns the object, or null if the reference is not resolved yet. */

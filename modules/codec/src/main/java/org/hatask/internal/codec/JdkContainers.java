@@ -70,7 +70,7 @@ final class JdkContainers {
      * {@code Set.of} and {@code Map.of} probe linearly, which is quadratic even for similar strings. Larger sets and
      * maps are therefore read as hash tables.
      */
-    private static final int MAX_PROBED = 1000;
+    private static final int MAX_LINEAR_PROBING_SIZE = 1000;
 
     static {
         addMutable(ArrayList.class, ArrayList::new);
@@ -110,12 +110,14 @@ final class JdkContainers {
                 List.of(0, 1).subList(0, 1));
         addAliases(
                 addComposite("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
-                    budget.chargeAllKeys(items.length > MAX_PROBED ? new HashSet<>() : Set.of(), null, items);
+                    budget.chargeAllKeys(
+                            items.length > MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), null, items);
                 }),
                 Set.of(0));
         addAliases(
                 addComposite("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
-                    budget.chargeAllKeys(items.length > 2 * MAX_PROBED ? new HashSet<>() : Set.of(), null, keys(items));
+                    budget.chargeAllKeys(
+                            items.length > 2 * MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), null, keys(items));
                 }),
                 Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
@@ -293,13 +295,13 @@ final class JdkContainers {
     }
 
     private static Object setOf(@Nullable Object[] items) {
-        return items.length > MAX_PROBED
+        return items.length > MAX_LINEAR_PROBING_SIZE
                 ? Collections.unmodifiableSet(new LinkedHashSet<>(List.of(items)))
                 : Set.of(items);
     }
 
     private static Object mapOf(@Nullable Object[] items) {
-        if (items.length <= 2 * MAX_PROBED) {
+        if (items.length <= 2 * MAX_LINEAR_PROBING_SIZE) {
             return Map.ofEntries(entries(items));
         }
         Map<Object, Object> map = new LinkedHashMap<>();

@@ -75,7 +75,7 @@ final class JdkValues {
     private static final int MAX_PATTERN = 5_000;
 
     /** The composite types that are immutable. */
-    private static final Set<Class<?>> IMMUTABLE = Set.of(
+    private static final Set<Class<?>> IMMUTABLE_TYPES = Set.of(
             OptionalInt.class,
             OptionalLong.class,
             OptionalDouble.class,
@@ -368,7 +368,7 @@ final class JdkValues {
         ALL.add(new JdkType(
                 type.getName(),
                 type,
-                IMMUTABLE.contains(type),
+                IMMUTABLE_TYPES.contains(type),
                 (shapes, declared) -> new CompositeShape<>(
                         type.getName(), type, extractor, factory, positions.apply(shapes, declared))));
     }

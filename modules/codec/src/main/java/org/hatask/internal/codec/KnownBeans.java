@@ -25,10 +25,10 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
 
     private final BeanFactory factory;
     private final Set<WeakIdentity> beans = ConcurrentHashMap.newKeySet();
-    private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
+    private final ReferenceQueue<Object> collectedReferences = new ReferenceQueue<>();
 
     /** The number of singletons when the registries were last read completely. */
-    private volatile int singletons = -1;
+    private volatile int singletonCount = -1;
 
     public KnownBeans(BeanFactory factory) {
         this.factory = factory;
@@ -64,7 +64,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
                 each = registry.getParentBeanFactory()) {
             count += registry.getSingletonCount();
         }
-        if (count == singletons) {
+        if (count == singletonCount) {
             return;
         }
         for (BeanFactory each = factory;
@@ -79,17 +79,17 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
                 }
             }
         }
-        singletons = count;
+        singletonCount = count;
     }
 
     private void add(@Nullable Object bean) {
-        for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
+        for (Reference<?> gone = collectedReferences.poll(); gone != null; gone = collectedReferences.poll()) {
             beans.remove(gone);
         }
         for (Object each = bean;
                 each != null && !isSharedConstant(each);
                 each = AopProxyUtils.getSingletonTarget(each)) {
-            beans.add(new WeakIdentity(each, collected));
+            beans.add(new WeakIdentity(each, collectedReferences));
         }
     }
 

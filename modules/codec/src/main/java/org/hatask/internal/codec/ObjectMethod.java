@@ -40,7 +40,7 @@ enum ObjectMethod {
      * The names of methods that may copy a collection or an array. {@code <init>} is any constructor, such as that of a
      * list.
      */
-    private static final Set<String> COPYING =
+    private static final Set<String> COPYING_METHODS =
             Set.of("copyOf", "clone", "stream", "addAll", "putAll", "toArray", "<init>");
 
     /**
@@ -71,7 +71,7 @@ enum ObjectMethod {
 
     /** Returns whether a constructor of this record may copy its arguments. */
     static boolean copiesComponents(Class<?> record) {
-        return new BytecodeScanner(record, List.of("<init>")).copies;
+        return new BytecodeScanner(record, List.of("<init>")).mayCopyArguments;
     }
 
     private FieldUsage analyze(Class<?> type) {
@@ -90,7 +90,7 @@ enum ObjectMethod {
                         .flatMap(each -> Arrays.stream(each.getDeclaredFields()))
                         .filter(field -> !Modifier.isStatic(field.getModifiers()))
                         .filter(field -> !field.getType().isPrimitive())
-                        .filter(field -> code.readsAll || code.fields.contains(field.getName()))
+                        .filter(field -> code.mayReadAllFields || code.fields.contains(field.getName()))
                         .filter(Field::trySetAccessible)
                         .toList());
     }
@@ -109,12 +109,12 @@ enum ObjectMethod {
      */
     private static final class BytecodeScanner extends MethodVisitor {
 
-        private final Set<String> owners = new HashSet<>();
-        private final Set<String> seen = new HashSet<>();
-        private final Deque<String> pending = new ArrayDeque<>();
+        private final Set<String> scannedClassNames = new HashSet<>();
+        private final Set<String> seenMethods = new HashSet<>();
+        private final Deque<String> pendingMethods = new ArrayDeque<>();
         private final Set<String> fields = new HashSet<>();
-        private boolean readsAll;
-        private boolean copies;
+        private boolean mayReadAllFields;
+        private boolean mayCopyArguments;
 
         BytecodeScanner(Class<?> type, List<String> methods) {
             super(SpringAsmInfo.ASM_VERSION);
@@ -122,7 +122,7 @@ enum ObjectMethod {
             ClassUtils.getAllInterfacesForClassAsSet(type).stream()
                     .filter(each -> !JdkTypes.isJdkClass(each))
                     .forEach(types::add);
-            types.forEach(each -> owners.add(each.getName().replace('.', '/')));
+            types.forEach(each -> scannedClassNames.add(each.getName().replace('.', '/')));
             methods.forEach(this::follow);
             try {
                 List<ClassReader> classes = new ArrayList<>();
@@ -131,14 +131,14 @@ enum ObjectMethod {
                         classes.add(new ClassReader(bytes));
                     }
                 }
-                while (!pending.isEmpty()) {
-                    String method = pending.remove();
+                while (!pendingMethods.isEmpty()) {
+                    String method = pendingMethods.remove();
                     classes.forEach(each -> scan(each, method));
                 }
             } catch (IOException | RuntimeException e) {
                 // Without bytecode, assume the most expensive case: all fields are read and all arguments are copied.
-                readsAll = true;
-                copies = true;
+                mayReadAllFields = true;
+                mayCopyArguments = true;
             }
         }
 
@@ -155,33 +155,33 @@ enum ObjectMethod {
         }
 
         private void follow(String method) {
-            if (seen.add(method)) {
-                pending.add(method);
+            if (seenMethods.add(method)) {
+                pendingMethods.add(method);
             }
         }
 
         @Override
         public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-            if (opcode == Opcodes.GETFIELD && owners.contains(owner)) {
+            if (opcode == Opcodes.GETFIELD && scannedClassNames.contains(owner)) {
                 fields.add(name);
             }
             // A comparator in a constant may read any field.
-            readsAll |= opcode == Opcodes.GETSTATIC && descriptor.equals("Ljava/util/Comparator;");
+            mayReadAllFields |= opcode == Opcodes.GETSTATIC && descriptor.equals("Ljava/util/Comparator;");
         }
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            if (owners.contains(owner)) {
+            if (scannedClassNames.contains(owner)) {
                 follow(name);
             } else {
                 // Reflection may read any field, and so may a helper method that receives the object. The name prefix
                 // matches helpers such as reflectionHashCode of Commons Lang.
                 String parameters = descriptor.substring(0, descriptor.indexOf(')'));
-                readsAll |= name.startsWith("reflection")
+                mayReadAllFields |= name.startsWith("reflection")
                         || owner.equals("java/lang/reflect/Field")
-                        || owners.stream().anyMatch(each -> parameters.contains("L" + each + ";"));
+                        || scannedClassNames.stream().anyMatch(each -> parameters.contains("L" + each + ";"));
                 // The constructors of Record and of exceptions copy no collection.
-                copies |= COPYING.contains(name) && !owner.matches("java/lang/(Record|.*Exception)");
+                mayCopyArguments |= COPYING_METHODS.contains(name) && !owner.matches("java/lang/(Record|.*Exception)");
             }
         }
 
@@ -191,7 +191,7 @@ enum ObjectMethod {
             for (Object argument : arguments) {
                 if (argument instanceof Handle handle && handle.getTag() == Opcodes.H_GETFIELD) {
                     fields.add(handle.getName());
-                } else if (argument instanceof Handle handle && owners.contains(handle.getOwner())) {
+                } else if (argument instanceof Handle handle && scannedClassNames.contains(handle.getOwner())) {
                     follow(handle.getName());
                 }
             }

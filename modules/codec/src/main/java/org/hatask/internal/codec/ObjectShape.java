@@ -21,7 +21,7 @@ final class ObjectShape extends Shape {
     private static final String ITEMS = ".items";
 
     /** The JDK superclasses that have no state. */
-    private static final Set<Class<?>> STATELESS = Set.of(
+    private static final Set<Class<?>> STATELESS_SUPERCLASSES = Set.of(
             Object.class,
             Number.class,
             AbstractCollection.class,
@@ -39,7 +39,7 @@ final class ObjectShape extends Shape {
         super(type.raw().getName(), type.raw());
         this.fields = StateField.of(type, shapes);
         DeclaredType ancestor = ancestor(type);
-        this.items = STATELESS.contains(ancestor.raw()) ? null : items(ancestor, shapes);
+        this.items = STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : items(ancestor, shapes);
         this.constructor = new SerializationConstructor(type.raw(), ancestor.raw(), List.of());
     }
 

@@ -10,7 +10,8 @@ import java.util.Set;
 /** Serializes an immutable value as one JSON string, number or boolean. */
 final class ScalarShape<T> extends Shape {
 
-    private static final Set<Class<?>> NATURAL = Set.of(String.class, Integer.class, Double.class, Boolean.class);
+    private static final Set<Class<?>> NATIVE_JSON_TYPES =
+            Set.of(String.class, Integer.class, Double.class, Boolean.class);
 
     private final ScalarWriter<T> writer;
     private final ScalarReader<T> reader;
@@ -37,7 +38,7 @@ final class ScalarShape<T> extends Shape {
 
     @Override
     boolean isNativeJson(Object value) {
-        return NATURAL.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
+        return NATIVE_JSON_TYPES.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
     }
 
     @Override

@@ -30,7 +30,7 @@ final class SerializationConstructor {
     }
 
     private final Class<?> type;
-    private final Constructor<?> inherited;
+    private final Constructor<?> ancestorConstructor;
 
     /** Created on first use, because newer JDKs then initialize the class, and the class may not be allowed. */
     private volatile @Nullable Constructor<?> constructor;
@@ -44,7 +44,7 @@ final class SerializationConstructor {
     SerializationConstructor(Class<?> type, Class<?> ancestor, List<Class<?>> parameters) {
         this.type = type;
         try {
-            this.inherited = ancestor.getDeclaredConstructor(parameters.toArray(Class<?>[]::new));
+            this.ancestorConstructor = ancestor.getDeclaredConstructor(parameters.toArray(Class<?>[]::new));
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException("This JDK lacks a constructor that HA Task requires", e);
         }
@@ -54,7 +54,7 @@ final class SerializationConstructor {
         try {
             Constructor<?> cached = constructor;
             if (cached == null) {
-                cached = (Constructor<?>) NEW_CONSTRUCTOR.invoke(FACTORY, type, inherited);
+                cached = (Constructor<?>) NEW_CONSTRUCTOR.invoke(FACTORY, type, ancestorConstructor);
                 constructor = cached;
             }
             return cached.newInstance(arguments);

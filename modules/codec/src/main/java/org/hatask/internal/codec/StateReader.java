@@ -48,7 +48,7 @@ final class StateReader {
     /** Whether the current value is part of a JSON tree, which has no references. */
     private boolean inTree;
 
-    private int structures;
+    private int structureCount;
 
     /** The offset in the input at which the current parser started. */
     private long parserOffset;
@@ -63,12 +63,12 @@ final class StateReader {
     private record Lookup(ValuePosition position, String name, boolean restricted) {}
 
     /** By structure number: the offset of a skipped structure, or 0. */
-    private int[] skipped = {};
+    private int[] skippedOffsets = {};
 
     private final Set<Integer> rereadSkipped = new HashSet<>();
 
     /** The numbers of the open objects. An object is open if it exists but its fields are still being read. */
-    private final BitSet open = new BitSet();
+    private final BitSet openObjects = new BitSet();
 
     /** The lowest number of an open object that the current array refers to. */
     private int lowestOpen = Integer.MAX_VALUE;
@@ -77,7 +77,7 @@ final class StateReader {
     private final Map<Integer, ForwardReference> completions = new HashMap<>();
 
     /** The containers that are still empty, keyed by the reference that is resolved when the container is filled. */
-    private final Map<ForwardReference, Object> unfilled = new LinkedHashMap<>();
+    private final Map<ForwardReference, Object> unfilledContainers = new LinkedHashMap<>();
 
     /**
      * Creates a reader for one input.
@@ -155,7 +155,7 @@ final class StateReader {
         if (json.currentToken() != JsonToken.START_ARRAY) {
             throw typeMismatch(expected);
         }
-        return structures++;
+        return structureCount++;
     }
 
     /**
@@ -211,7 +211,7 @@ final class StateReader {
         if (shape.hasMembers()) {
             throw typeMismatch(position.toString());
         }
-        return requireAllowed(position, shape).read(this, structures);
+        return requireAllowed(position, shape).read(this, structureCount);
     }
 
     private Shape requireAllowed(ValuePosition position, Shape shape) throws ValueCodecException {
@@ -222,7 +222,7 @@ final class StateReader {
     }
 
     private Object readObject(ValuePosition position) throws IOException {
-        int number = structures++;
+        int number = structureCount++;
         String member = json.nextFieldName();
         if (StateWriter.REFERENCE.equals(member)) {
             return readReference(position);
@@ -276,7 +276,7 @@ final class StateReader {
 
     private Object readReference(ValuePosition position) throws IOException {
         int number = json.nextToken() == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
-        if (number < 0 || number >= structures || inTree) {
+        if (number < 0 || number >= structureCount || inTree) {
             throw typeMismatch("reference");
         }
         Shape shape = null;
@@ -288,14 +288,14 @@ final class StateReader {
             throw typeMismatch("reference");
         }
         Object known = objectAt(number);
-        if (known == null && number < skipped.length && skipped[number] != 0) {
-            known = readSkipped(number, skipped[number], position, shape);
+        if (known == null && number < skippedOffsets.length && skippedOffsets[number] != 0) {
+            known = readSkipped(number, skippedOffsets[number], position, shape);
         }
         if (known == null) {
             known = new ForwardReference();
             store(number, known);
         }
-        if (open.get(number)) {
+        if (openObjects.get(number)) {
             lowestOpen = Math.min(lowestOpen, number);
         }
         ForwardReference.whenResolved(known, object -> {
@@ -324,10 +324,10 @@ final class StateReader {
         do {
             JsonToken token = json.currentToken();
             if (token.isStructStart()) {
-                if (structures >= skipped.length) {
-                    skipped = Arrays.copyOf(skipped, 2 * structures);
+                if (structureCount >= skippedOffsets.length) {
+                    skippedOffsets = Arrays.copyOf(skippedOffsets, 2 * structureCount);
                 }
-                skipped[structures++] =
+                skippedOffsets[structureCount++] =
                         (int) (parserOffset + json.currentTokenLocation().getByteOffset());
                 depth++;
             } else if (token.isStructEnd()) {
@@ -350,13 +350,13 @@ final class StateReader {
             return null;
         }
         JsonParser before = json;
-        int structuresBefore = structures;
+        int structuresBefore = structureCount;
         long beginBefore = parserOffset;
         int namesBefore = names.size();
         try (JsonParser parser = factory.createParser(bytes, offset, bytes.length - offset)) {
             json = parser;
             parserOffset = offset;
-            structures = number;
+            structureCount = number;
             parser.nextToken();
             Object read = readValue(shape == null ? position : position.forClass(shape.type()));
             // Skipped structures can be nested, so the same bytes may be parsed many times.
@@ -370,7 +370,7 @@ final class StateReader {
         } finally {
             json = before;
             parserOffset = beginBefore;
-            structures = structuresBefore;
+            structureCount = structuresBefore;
             names.subList(namesBefore, names.size()).clear();
         }
     }
@@ -388,13 +388,13 @@ final class StateReader {
 
     /** Registers an object whose fields are read next. */
     void openObject(int number, Object object) throws IOException {
-        open.set(number);
+        openObjects.set(number);
         register(number, object);
     }
 
     /** Records that all fields of the object have been read. */
     void closeObject(int number) throws IOException {
-        open.clear(number);
+        openObjects.clear(number);
         if (lowestOpen == number) {
             lowestOpen = Integer.MAX_VALUE;
         }
@@ -443,13 +443,13 @@ final class StateReader {
         ForwardReference filled = new ForwardReference();
         runWhenResolved(items, () -> {
             fill.run();
-            unfilled.remove(filled);
+            unfilledContainers.remove(filled);
             filled.resolve(container);
         });
         if (filled.object() != null) {
             return container;
         }
-        unfilled.put(filled, container);
+        unfilledContainers.put(filled, container);
         return filled;
     }
 
@@ -483,10 +483,10 @@ final class StateReader {
      * from the container itself, the container is passed on while it is still empty.
      */
     void finish(@Nullable Object[] values) throws IOException {
-        while (!unfilled.isEmpty()) {
+        while (!unfilledContainers.isEmpty()) {
             Map.Entry<ForwardReference, Object> first =
-                    unfilled.entrySet().iterator().next();
-            unfilled.remove(first.getKey());
+                    unfilledContainers.entrySet().iterator().next();
+            unfilledContainers.remove(first.getKey());
             first.getKey().resolve(first.getValue());
         }
         for (Throwable error : errors) {

@@ -40,8 +40,8 @@ final class StateWriter {
     private final ExceptionWritePlan plan;
     private final List<Throwable> errors = new ArrayList<>();
     private final List<ReadCost> readCosts = new ArrayList<>();
-    private int structures;
-    private final Map<Object, Integer> written = new IdentityHashMap<>(4);
+    private int structureCount;
+    private final Map<Object, Integer> numbersByObject = new IdentityHashMap<>(4);
     private final Map<String, Integer> names = new HashMap<>();
 
     /** Whether the current field is restricted, see {@link AllowedClasses}. */
@@ -123,12 +123,12 @@ final class StateWriter {
     }
 
     void startArray() throws IOException {
-        structures++;
+        structureCount++;
         json.writeStartArray();
     }
 
     private void startObject() throws IOException {
-        structures++;
+        structureCount++;
         json.writeStartObject();
     }
 
@@ -177,7 +177,7 @@ final class StateWriter {
             require(position, shape.type());
         }
         // A new object is registered under the number of the structure that starts next.
-        Integer earlier = shape.hasIdentity() ? written.putIfAbsent(value, structures) : null;
+        Integer earlier = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
         if (earlier != null) {
             writeReference(earlier, shape, isTypeImplied);
         } else if (shape.hasMembers()) {

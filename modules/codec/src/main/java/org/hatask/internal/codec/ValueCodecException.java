@@ -13,7 +13,7 @@ public final class ValueCodecException extends IOException {
     private String path = "";
 
     /** The innermost field on the path, if that field is within an exception. */
-    private transient @Nullable StateField innermost;
+    private transient @Nullable StateField innermostField;
 
     /** The innermost field on the path that an exception declares. */
     private transient @Nullable StateField exceptionField;
@@ -35,14 +35,14 @@ public final class ValueCodecException extends IOException {
 
     /** Records a field on the path that is within an exception. Called for the innermost field first. */
     void recordOmittableField(StateField field, boolean isOfException) {
-        innermost = innermost == null ? field : innermost;
+        innermostField = innermostField == null ? field : innermostField;
         exceptionField = exceptionField == null && isOfException ? field : exceptionField;
     }
 
     /** Returns the field without which writing may succeed, or null if the problem is not in a field of an exception. */
     @Nullable
     StateField omittableField(boolean wholeField) {
-        return wholeField ? exceptionField : innermost;
+        return wholeField ? exceptionField : innermostField;
     }
 
     /** Returns the path followed by the reason, as a sentence without a final period. */

@@ -65,7 +65,7 @@ final class NodeBreaker {
     private State state = State.CLOSED;
 
     /** The forced state that the running {@link #update} has overwritten, if any. */
-    private @Nullable State overwritten;
+    private @Nullable State overwrittenState;
 
     /** The health by calls and stuck tasks, regardless of {@link #unreachable}. Also read without the monitor. */
     private volatile StatusWithReason health = UP;
@@ -76,7 +76,7 @@ final class NodeBreaker {
     private long sickSince;
     private long rampStart;
     private int rampCredit;
-    private long lastReached;
+    private long lastReachedNanos;
 
     /** The decision of the {@link EjectionGuard}. Written under the monitor of {@link NodeHealth}. */
     private volatile boolean ejected;
@@ -87,7 +87,7 @@ final class NodeBreaker {
         this.config = breaker.getCircuitBreakerConfig();
         this.rampNanos = settings.ramp().toNanos();
         this.nanoTime = nanoTime;
-        this.lastReached = nanoTime.getAsLong();
+        this.lastReachedNanos = nanoTime.getAsLong();
         breaker.getEventPublisher().onStateTransition(event -> detectOverwrite(event.getStateTransition()));
     }
 
@@ -242,12 +242,12 @@ final class NodeBreaker {
     }
 
     synchronized void markReachable() {
-        lastReached = nanoTime.getAsLong();
+        lastReachedNanos = nanoTime.getAsLong();
         setStatus(health, false);
     }
 
     synchronized void markUnreachable() {
-        if (nanoTime.getAsLong() - lastReached >= UNREACHABLE_AFTER_NANOS) {
+        if (nanoTime.getAsLong() - lastReachedNanos >= UNREACHABLE_AFTER_NANOS) {
             setStatus(health, true);
         }
     }
@@ -270,9 +270,9 @@ final class NodeBreaker {
         } catch (IllegalStateTransitionException e) {
             // An operator has changed the state since the last refresh, and the operator's state stays.
         }
-        if (overwritten != null) {
-            NodeBreakers.applyIfForced(overwritten, breaker);
-            overwritten = null;
+        if (overwrittenState != null) {
+            NodeBreakers.applyIfForced(overwrittenState, breaker);
+            overwrittenState = null;
         }
         State before = state;
         state = breaker.getState();
@@ -298,7 +298,7 @@ final class NodeBreaker {
      */
     private void detectOverwrite(StateTransition transition) {
         if (Thread.holdsLock(this) && NodeBreakers.isForced(transition.getFromState())) {
-            overwritten = transition.getFromState();
+            overwrittenState = transition.getFromState();
         }
     }
 

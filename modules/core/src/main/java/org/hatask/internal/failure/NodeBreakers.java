@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeBreakers {
 
     /** Name of the shared configuration, and prefix of the names of the circuit breakers. */
-    public static final String SHARED = "ha-task";
+    public static final String SHARED_CONFIG_NAME = "ha-task";
 
     /** The slow-call threshold of the circuit breakers. Durations are scaled so that it equals each task's own threshold. */
     static final Duration SLOW_CALL_THRESHOLD = Duration.ofSeconds(1);
@@ -35,15 +35,16 @@ public final class NodeBreakers {
     /**
      * Registers the shared configuration of the nodes' circuit breakers.
      *
-     * @param registry may contain a configuration named {@link #SHARED}, which then replaces the settings
+     * @param registry may contain a configuration named {@link #SHARED_CONFIG_NAME}, which then replaces the settings
      * @param nanoTime the monotonic clock for windows and quarantines
      * @param clock the wall clock for the timestamps of events
      */
     public NodeBreakers(CircuitBreakerRegistry registry, FailureSettings settings, LongSupplier nanoTime, Clock clock) {
         this.registry = registry;
-        CircuitBreakerConfig base = registry.getConfiguration(SHARED).orElseGet(() -> configFrom(settings));
-        this.config = complete(base, clock(nanoTime, clock));
-        registry.addConfiguration(SHARED, config);
+        CircuitBreakerConfig base =
+                registry.getConfiguration(SHARED_CONFIG_NAME).orElseGet(() -> configFrom(settings));
+        this.config = withRequiredSettings(base, clock(nanoTime, clock));
+        registry.addConfiguration(SHARED_CONFIG_NAME, config);
     }
 
     private static CircuitBreakerConfig configFrom(FailureSettings settings) {
@@ -60,7 +61,7 @@ public final class NodeBreakers {
     }
 
     /** Copies the settings that an application may choose, and adds the settings that the engine relies on. */
-    private static CircuitBreakerConfig complete(CircuitBreakerConfig base, Clock clock) {
+    private static CircuitBreakerConfig withRequiredSettings(CircuitBreakerConfig base, Clock clock) {
         CircuitBreakerConfig.Builder config = CircuitBreakerConfig.custom()
                 .slidingWindowType(base.getSlidingWindowType())
                 .slidingWindowSize(base.getSlidingWindowSize())
@@ -92,12 +93,12 @@ public final class NodeBreakers {
 
     /** Returns the name of a node's circuit breaker in the registry. */
     static String nameOf(Node node) {
-        return SHARED + "-" + node.id();
+        return SHARED_CONFIG_NAME + "-" + node.id();
     }
 
     /** Returns whether the circuit breaker belongs to a node, not to the application. */
     public static boolean isNodeBreaker(CircuitBreaker breaker) {
-        return breaker.getName().startsWith(SHARED + "-");
+        return breaker.getName().startsWith(SHARED_CONFIG_NAME + "-");
     }
 
     /** Returns whether only an operator enters and leaves this state. */

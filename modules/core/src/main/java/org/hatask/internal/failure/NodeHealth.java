@@ -67,13 +67,13 @@ public final class NodeHealth implements NodeHealthGate {
     private final Clock clock;
     private final OverdueTaskAttribution attribution;
 
-    private final Set<TrackedCall> inFlight = ConcurrentHashMap.newKeySet();
+    private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
     /** The circuit breaker of each member, by incarnation. */
     private final Map<String, NodeBreaker> breakers = new ConcurrentHashMap<>();
 
     /** The conditions that the listener has been notified of, by incarnation. */
-    private final Map<String, NodeCondition> published = new ConcurrentHashMap<>();
+    private final Map<String, NodeCondition> publishedConditions = new ConcurrentHashMap<>();
 
     /** The nodes that have left, by node id, oldest first. */
     private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
@@ -167,7 +167,7 @@ public final class NodeHealth implements NodeHealthGate {
             return null;
         }
         TrackedCall call = new TrackedCall(breaker, attempt, generation, now);
-        inFlight.add(call);
+        callsInFlight.add(call);
         return call;
     }
 
@@ -217,7 +217,7 @@ public final class NodeHealth implements NodeHealthGate {
 
         @Override
         public void complete(Outcome outcome, long now) {
-            if (!inFlight.remove(this)) {
+            if (!callsInFlight.remove(this)) {
                 return;
             }
             long took = now - startNanos;
@@ -236,7 +236,7 @@ public final class NodeHealth implements NodeHealthGate {
 
         @Override
         public void abandon() {
-            if (inFlight.remove(this)) {
+            if (callsInFlight.remove(this)) {
                 record(HealthSignal.NONE, 0);
             }
         }
@@ -263,7 +263,7 @@ public final class NodeHealth implements NodeHealthGate {
     public synchronized void tick() {
         long now = nanoTime.getAsLong();
         syncMembers();
-        inFlight.forEach(call -> call.recordIfSlow(now));
+        callsInFlight.forEach(call -> call.recordIfSlow(now));
         applyReports(now);
         breakers.values().forEach(NodeBreaker::tick);
         ejectAndPublish();
@@ -295,7 +295,7 @@ public final class NodeHealth implements NodeHealthGate {
                     .ifPresent(departures.values()::remove);
         }
         publish(breaker);
-        published.remove(node.incarnation());
+        publishedConditions.remove(node.incarnation());
         breakers.remove(node.incarnation());
     }
 
@@ -400,12 +400,12 @@ public final class NodeHealth implements NodeHealthGate {
     private void publish(NodeBreaker breaker) {
         String incarnation = breaker.node().incarnation();
         for (StatusWithReason next : breaker.drainStatuses()) {
-            NodeCondition before =
-                    published.computeIfAbsent(incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
+            NodeCondition before = publishedConditions.computeIfAbsent(
+                    incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
             boolean changed = before.status() != next.status();
             NodeCondition after =
                     new NodeCondition(next.status(), next.reason(), changed ? clock.instant() : before.since());
-            published.put(incarnation, after);
+            publishedConditions.put(incarnation, after);
             if (changed) {
                 listener.healthChanged(breaker.node(), before, after);
             }
@@ -416,7 +416,7 @@ public final class NodeHealth implements NodeHealthGate {
 
     @Override
     public NodeCondition condition(Node node) {
-        NodeCondition known = published.get(node.incarnation());
+        NodeCondition known = publishedConditions.get(node.incarnation());
         return known != null ? known : new NodeCondition(Status.UP, null, Instant.EPOCH);
     }
 

@@ -58,12 +58,12 @@ final class Link {
     private final Instant since = Instant.now();
     private final long createdNanos;
 
-    private final Map<Long, PendingCall> pending = new ConcurrentHashMap<>();
-    private final Map<Long, Frame.Call> serving = new ConcurrentHashMap<>();
+    private final Map<Long, PendingCall> pendingCalls = new ConcurrentHashMap<>();
+    private final Map<Long, Frame.Call> incomingCalls = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean pollPending = new AtomicBoolean();
 
-    /** The number of calls that were removed from {@code serving} but whose response is not yet in the outbox. */
+    /** The number of calls that were removed from {@code incomingCalls} but whose response is not yet in the outbox. */
     private final AtomicInteger responsesInProgress = new AtomicInteger();
 
     /** The partly received frame. Owned by the reading thread. */
@@ -172,13 +172,13 @@ final class Link {
             return;
         }
         lastUsedNanos = nanoTime.getAsLong();
-        pending.put(id, call);
+        pendingCalls.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
         // Only a dialled link is written on the caller's thread. A servlet container breaks the connection if the
         // writing thread is interrupted.
         Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
         if (offer != Outbox.OfferResult.ACCEPTED) {
-            if (pending.remove(id) != null) {
+            if (pendingCalls.remove(id) != null) {
                 call.completeNotSent(
                         offer == Outbox.OfferResult.FULL
                                 ? "link to " + peer.nodeId() + " is congested: " + settings.sendQueueSize()
@@ -189,7 +189,7 @@ final class Link {
         }
         // If the call is still pending, the caller has cancelled it or timed out. Notify the peer.
         call.outcome().whenComplete((outcome, error) -> {
-            if (pending.remove(id) != null) {
+            if (pendingCalls.remove(id) != null) {
                 byte[] cancel = FrameCodec.encode(new Frame.Cancel(id));
                 if (isLarge) {
                     outbox.offerBehindLarge(cancel, responseQueueLimit());
@@ -201,7 +201,7 @@ final class Link {
     }
 
     private void onResponse(Frame.CallResponse response) {
-        PendingCall call = pending.remove(response.correlationId());
+        PendingCall call = pendingCalls.remove(response.correlationId());
         lastUsedNanos = nanoTime.getAsLong();
         if (call == null) {
             log.debug("Ignoring a response from node {}, because the call is no longer pending", peer.nodeId());
@@ -304,7 +304,7 @@ final class Link {
         } else if (frame instanceof Frame.CallResponse response) {
             onResponse(response);
         } else if (frame instanceof Frame.Cancel cancel) {
-            Frame.Call call = serving.get(cancel.correlationId());
+            Frame.Call call = incomingCalls.get(cancel.correlationId());
             if (call != null) {
                 context.receiver().cancel(call, peer.nodeId());
             }
@@ -354,7 +354,7 @@ final class Link {
     }
 
     private boolean reserveMemory(boolean isCall, long correlationId, int length) {
-        if (!isCall && pending.containsKey(correlationId)) {
+        if (!isCall && pendingCalls.containsKey(correlationId)) {
             memory.forceReserve(length); // An awaited response is never refused, because it is sent only once.
         } else if (!memory.tryReserve(length)) {
             if (isCall) {
@@ -405,11 +405,11 @@ final class Link {
     /** Registers a call of the peer. Returns false if the call was refused and must not be executed. */
     private boolean register(Frame.Call call) throws MalformedFrameException {
         long id = call.correlationId();
-        if (serving.putIfAbsent(id, call) != null) {
+        if (incomingCalls.putIfAbsent(id, call) != null) {
             throw new MalformedFrameException("the correlation id of a running call");
         }
         lastUsedNanos = nanoTime.getAsLong();
-        if (serving.size() > settings.maxServed()) {
+        if (incomingCalls.size() > settings.maxServed()) {
             String reason = "more than " + settings.maxServed() + " calls from this node are in progress on one link";
             sendResponse(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
             return false;
@@ -426,12 +426,12 @@ final class Link {
 
     /** Takes over the response to a call that arrived over another link. Called under the lock of {@link ServedCalls}. */
     void attachCall(Frame.Call call) {
-        serving.put(call.correlationId(), call);
+        incomingCalls.put(call.correlationId(), call);
     }
 
     /** Gives up a call whose response now goes over another link. Called under the lock of {@link ServedCalls}. */
     void detachCall(Frame.Call call) {
-        serving.remove(call.correlationId());
+        incomingCalls.remove(call.correlationId());
     }
 
     private byte[] encode(Frame.CallResponse response) {
@@ -448,7 +448,7 @@ final class Link {
     private void sendResponse(long id, byte[] frame) {
         responsesInProgress.incrementAndGet();
         try {
-            serving.remove(id);
+            incomingCalls.remove(id);
             lastUsedNanos = nanoTime.getAsLong();
             if (send(frame, true) == Outbox.OfferResult.CLOSED) {
                 log.debug("Could not send a response to node {}, because the link is closed", peer.nodeId());
@@ -570,12 +570,12 @@ final class Link {
 
     /** Returns whether no call is in progress, and no call was made in either direction during the given time. */
     boolean isIdle(long now, Duration idleTime) {
-        return pending.isEmpty() && serving.isEmpty() && now - lastUsedNanos > idleTime.toNanos();
+        return pendingCalls.isEmpty() && incomingCalls.isEmpty() && now - lastUsedNanos > idleTime.toNanos();
     }
 
     /** Returns whether the peer has acknowledged {@link Frame.GoAway} and all of the peer's calls have a response. */
     boolean isDrained() {
-        return goAwayAcknowledged && serving.isEmpty() && responsesInProgress.get() == 0;
+        return goAwayAcknowledged && incomingCalls.isEmpty() && responsesInProgress.get() == 0;
     }
 
     /** Returns a future that completes when the outbox is empty or closed. */
@@ -600,8 +600,8 @@ final class Link {
     private void releaseResources(CloseCode code, String reason) {
         outbox.close();
         releaseIncomingFrame();
-        for (Long id : pending.keySet()) {
-            PendingCall call = pending.remove(id);
+        for (Long id : pendingCalls.keySet()) {
+            PendingCall call = pendingCalls.remove(id);
             if (call != null) {
                 Outcome outcome =
                         call.isWritten() ? new Outcome.Unknown(reason, false, id) : new Outcome.NotSent(reason);
@@ -619,8 +619,8 @@ final class Link {
                 peer.incarnation(),
                 dialled,
                 since,
-                pending.size(),
-                serving.size(),
+                pendingCalls.size(),
+                incomingCalls.size(),
                 Instant.now().minusNanos(silentNanos),
                 goAwayReceived,
                 report);

@@ -40,16 +40,16 @@ final class LinkClient implements Connector {
     private static final int MAX_CLIENTS = 4;
 
     private final Duration connectTimeout;
-    private final ClientPool plain = new ClientPool(emptyTrustStore());
-    private ClientPool secured = new ClientPool(ClientTls.platformDefault());
+    private final ClientPool plainClients = new ClientPool(emptyTrustStore());
+    private ClientPool tlsClients = new ClientPool(ClientTls.platformDefault());
     private int exhaustions = HeapGuard.exhaustions();
 
     /** HTTP clients with the same TLS settings. The settings of a client are fixed, so new settings need a new pool. */
     private static final class ClientPool {
 
         private final ClientTls tls;
-        private final List<HttpClient> created = new ArrayList<>();
-        private int next;
+        private final List<HttpClient> clients = new ArrayList<>();
+        private int nextIndex;
 
         ClientPool(ClientTls tls) {
             this.tls = tls;
@@ -111,8 +111,8 @@ final class LinkClient implements Connector {
     }
 
     private synchronized void discard(HttpClient client) {
-        plain.created.remove(client);
-        secured.created.remove(client);
+        plainClients.clients.remove(client);
+        tlsClients.clients.remove(client);
     }
 
     /**
@@ -138,23 +138,23 @@ final class LinkClient implements Connector {
         if (exhaustions != HeapGuard.exhaustions()) {
             // A client never recovers from an error on its thread. Healthy clients keep serving their open links.
             exhaustions = HeapGuard.exhaustions();
-            plain.created.clear();
-            secured.created.clear();
+            plainClients.clients.clear();
+            tlsClients.clients.clear();
         }
         if (scheme.equals("ws")) {
-            return next(plain);
+            return next(plainClients);
         }
-        if (!secured.tls.equals(tls)) {
-            secured = new ClientPool(tls);
+        if (!tlsClients.tls.equals(tls)) {
+            tlsClients = new ClientPool(tls);
         }
-        return next(secured);
+        return next(tlsClients);
     }
 
-    private HttpClient next(ClientPool clients) {
-        if (clients.created.size() < Math.min(Runtime.getRuntime().availableProcessors(), MAX_CLIENTS)) {
-            clients.created.add(create(clients.tls));
+    private HttpClient next(ClientPool pool) {
+        if (pool.clients.size() < Math.min(Runtime.getRuntime().availableProcessors(), MAX_CLIENTS)) {
+            pool.clients.add(create(pool.tls));
         }
-        return clients.created.get(Math.floorMod(clients.next++, clients.created.size()));
+        return pool.clients.get(Math.floorMod(pool.nextIndex++, pool.clients.size()));
     }
 
     private HttpClient create(ClientTls tls) {

@@ -55,7 +55,7 @@ public final class LinkTransport implements TaskTransport {
     private final LinkAcceptor acceptor;
     private final PeerMonitor monitor;
     private final ScheduledExecutorService timer = new GuardedScheduler(1, new DaemonThreads("ha-link-timer-"));
-    private final ServedCalls served = new ServedCalls();
+    private final ServedCalls servedCalls = new ServedCalls();
     private final AtomicLong callIds = new AtomicLong();
     private final List<ReportListener> reportListeners = new CopyOnWriteArrayList<>();
     private volatile Supplier<byte[]> statistics = () -> new byte[0];
@@ -116,7 +116,7 @@ public final class LinkTransport implements TaskTransport {
         this.flushTimeout = settings.flushTimeout();
         this.connector = connector;
         LocalIdentity identity = new LocalIdentity(cluster, self, keys);
-        LinkContext context = new LinkContext(settings, codec, receiver, served, new LinkEventRouter());
+        LinkContext context = new LinkContext(settings, codec, receiver, servedCalls, new LinkEventRouter());
         this.registry = new LinkRegistry(context);
         this.dialler = new LinkDialler(identity, tls, connector, settings.connectTimeout(), registry, timer);
         this.acceptor = new LinkAcceptor(identity, settings, registry);
@@ -129,7 +129,7 @@ public final class LinkTransport implements TaskTransport {
     void tick(long now) {
         monitor.tick(now);
         acceptor.expireHandshakes(now);
-        served.expire(now);
+        servedCalls.expire(now);
     }
 
     LinkAcceptor acceptor() {

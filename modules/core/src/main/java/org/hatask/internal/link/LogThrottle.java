@@ -14,7 +14,7 @@ final class LogThrottle<K> {
     private final long intervalNanos;
 
     /** The last logged message of each key, oldest first. */
-    private final Map<K, Logged> logged = new LinkedHashMap<>();
+    private final Map<K, Logged> lastMessages = new LinkedHashMap<>();
 
     LogThrottle(Duration interval) {
         this.intervalNanos = interval.toNanos();
@@ -22,19 +22,19 @@ final class LogThrottle<K> {
 
     /** Returns whether to log the message, which then counts as logged. A message that differs from the last one always passes. */
     synchronized boolean allows(K key, String message, long nowNanos) {
-        Logged last = logged.get(key);
+        Logged last = lastMessages.get(key);
         if (last != null && last.message().equals(message) && nowNanos - last.nanos() < intervalNanos) {
             return false;
         }
-        logged.remove(key);
-        logged.put(key, new Logged(message, nowNanos));
-        if (logged.size() > MAX_KEYS) {
-            logged.remove(logged.keySet().iterator().next());
+        lastMessages.remove(key);
+        lastMessages.put(key, new Logged(message, nowNanos));
+        if (lastMessages.size() > MAX_KEYS) {
+            lastMessages.remove(lastMessages.keySet().iterator().next());
         }
         return true;
     }
 
     synchronized void reset(K key) {
-        logged.remove(key);
+        lastMessages.remove(key);
     }
 }

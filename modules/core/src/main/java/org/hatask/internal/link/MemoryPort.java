@@ -111,7 +111,7 @@ public final class MemoryPort implements Connector {
         }
         MemoryWire wire = MemoryWire.connect(this, endpoint, other, accepting);
         endpoint.onOpen(wire);
-        accepting.onOpen(wire.other());
+        accepting.onOpen(wire.otherEnd());
         if (cut || other.cut) {
             wire.close(CloseCode.CLOSED_ABNORMALLY); // A concurrent cut() may have missed this wire.
         }

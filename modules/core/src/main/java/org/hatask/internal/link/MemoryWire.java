@@ -13,7 +13,7 @@ final class MemoryWire implements Wire {
     private final MemoryPort port;
     private final LinkEndpoint endpoint;
     private final AtomicBoolean closed;
-    private @Nullable MemoryWire other;
+    private @Nullable MemoryWire otherEnd;
 
     private MemoryWire(MemoryPort port, LinkEndpoint endpoint, AtomicBoolean closed) {
         this.port = port;
@@ -27,15 +27,15 @@ final class MemoryWire implements Wire {
         AtomicBoolean closed = new AtomicBoolean();
         MemoryWire local = new MemoryWire(port, endpoint, closed);
         MemoryWire remote = new MemoryWire(otherPort, otherEndpoint, closed);
-        local.other = remote;
-        remote.other = local;
+        local.otherEnd = remote;
+        remote.otherEnd = local;
         port.add(local);
         otherPort.add(remote);
         return local;
     }
 
-    MemoryWire other() {
-        return Objects.requireNonNull(other);
+    MemoryWire otherEnd() {
+        return Objects.requireNonNull(otherEnd);
     }
 
     @Override
@@ -44,7 +44,7 @@ final class MemoryWire implements Wire {
             done.accept(new IOException("the connection is closed"));
             return;
         }
-        MemoryWire remote = other();
+        MemoryWire remote = otherEnd();
         remote.port.dispatch(() -> remote.endpoint.onBinary(message, true));
         done.accept(null);
     }
@@ -53,7 +53,7 @@ final class MemoryWire implements Wire {
     public void close(CloseCode code) {
         if (closed.compareAndSet(false, true)) {
             notifyClosed(code);
-            other().notifyClosed(code);
+            otherEnd().notifyClosed(code);
         }
     }
 

@@ -37,7 +37,7 @@ final class Outbox {
     private final Executor writer;
     private final Consumer<Throwable> onFailure;
     private final Queue<QueuedFrame> queue = new ArrayDeque<>();
-    private final Queue<QueuedFrame> large = new ArrayDeque<>();
+    private final Queue<QueuedFrame> largeFrames = new ArrayDeque<>();
 
     /** The number of bytes of the first large frame that have already been sent. */
     private int largeFrameOffset;
@@ -114,7 +114,7 @@ final class Outbox {
             if (queuedBytes > 0 && queuedBytes + frame.length > limit) {
                 return OfferResult.FULL;
             }
-            (behindLarge ? large : queue).add(new QueuedFrame(frame, call));
+            (behindLarge ? largeFrames : queue).add(new QueuedFrame(frame, call));
             queuedBytes += frame.length;
             memory.forceReserve(frame.length);
             if (busy) {
@@ -145,9 +145,9 @@ final class Outbox {
         synchronized (queue) {
             closed = true;
             queue.forEach(item -> memory.release(item.frame().length));
-            large.forEach(item -> memory.release(item.frame().length));
+            largeFrames.forEach(item -> memory.release(item.frame().length));
             queue.clear();
-            large.clear();
+            largeFrames.clear();
             queuedBytes = 0;
             waiting = flushed;
         }
@@ -184,7 +184,7 @@ final class Outbox {
     private boolean stopIfEmpty() {
         CompletableFuture<Void> done;
         synchronized (queue) {
-            if (!queue.isEmpty() || !large.isEmpty()) {
+            if (!queue.isEmpty() || !largeFrames.isEmpty()) {
                 return false;
             }
             busy = false;
@@ -199,7 +199,7 @@ final class Outbox {
         int length = 0;
         CompletableFuture<Void> done = null;
         synchronized (queue) {
-            int capacity = large.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
+            int capacity = largeFrames.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
             for (QueuedFrame item = queue.peek(); item != null; item = queue.peek()) {
                 if (length > 0 && length + item.frame().length > capacity) {
                     break;
@@ -246,7 +246,7 @@ final class Outbox {
      * @return the number of added bytes, or 0 if no large frame is queued
      */
     private int addFragment(List<ByteBuffer> frames) {
-        for (QueuedFrame item = large.peek(); item != null; item = large.peek()) {
+        for (QueuedFrame item = largeFrames.peek(); item != null; item = largeFrames.peek()) {
             byte[] frame = item.frame();
             if (largeFrameOffset > 0 || markSentIfWanted(item)) {
                 int length = Math.min(FRAGMENT_SIZE, frame.length - largeFrameOffset);
@@ -259,12 +259,12 @@ final class Outbox {
                 largeFrameOffset = last ? 0 : largeFrameOffset + length;
                 queuedBytes -= length;
                 if (last) {
-                    large.remove();
+                    largeFrames.remove();
                     memory.release(frame.length);
                 }
                 return whole ? length : FrameCodec.FRAGMENT_HEADER_LENGTH + length;
             }
-            large.remove();
+            largeFrames.remove();
             queuedBytes -= frame.length;
             memory.release(frame.length);
         }

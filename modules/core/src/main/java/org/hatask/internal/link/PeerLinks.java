@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class PeerLinks {
 
     private final List<Link> links = new ArrayList<>();
-    private final List<PendingCall> waiting = new ArrayList<>();
-    private volatile @Nullable Link preferred;
+    private final List<PendingCall> waitingCalls = new ArrayList<>();
+    private volatile @Nullable Link preferredLink;
     private @Nullable CompletableFuture<byte[]> awaitedStatistics;
     private boolean connectedBefore;
     private boolean dialling;
@@ -70,7 +70,7 @@ final class PeerLinks {
     record AwaitDial(boolean dial) implements CallRoute {}
 
     CallRoute route(PendingCall call, String nodeId, long now) {
-        Link current = preferred;
+        Link current = preferredLink;
         if (current != null && current.isDialled() && current.isOpen() && !current.isLeaving()) {
             return new UseLink(current, false);
         }
@@ -94,7 +94,7 @@ final class PeerLinks {
                 return new Unavailable(
                         "no connection to " + nodeId + " at the last attempt: " + reason, connectionRefused);
             }
-            waiting.add(call);
+            waitingCalls.add(call);
             boolean first = !dialling;
             dialling = true;
             return new AwaitDial(first);
@@ -112,7 +112,7 @@ final class PeerLinks {
         }
         connectedBefore = true;
         links.add(link);
-        preferred = firstOpen();
+        preferredLink = firstOpen();
         if (!link.isDialled()) {
             // The waiting calls keep waiting for this node's own dial.
             return List.of();
@@ -126,7 +126,7 @@ final class PeerLinks {
     /** Removes a closed link. */
     synchronized void remove(Link link) {
         links.remove(link);
-        preferred = firstOpen();
+        preferredLink = firstOpen();
     }
 
     /** Returns whether an outgoing link should be opened in advance. If the result is true, the caller must start the dial. */
@@ -217,7 +217,7 @@ final class PeerLinks {
 
     /** Returns whether this object has no links, dial or waiting calls, and so can be discarded. */
     synchronized boolean isUnused() {
-        return links.isEmpty() && !dialling && waiting.isEmpty();
+        return links.isEmpty() && !dialling && waitingCalls.isEmpty();
     }
 
     synchronized List<Link> links() {
@@ -231,8 +231,8 @@ final class PeerLinks {
     }
 
     synchronized List<PendingCall> removeWaiting() {
-        List<PendingCall> removed = List.copyOf(waiting);
-        waiting.clear();
+        List<PendingCall> removed = List.copyOf(waitingCalls);
+        waitingCalls.clear();
         return removed;
     }
 

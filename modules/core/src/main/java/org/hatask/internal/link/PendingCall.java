@@ -18,7 +18,8 @@ final class PendingCall {
     static final String DEPTH = "ha-depth";
 
     /**
-     * The header with the placement, which identifies how the caller maps keys to partitions. Sent only for tasks with
+     * The header with the placement, which is the group and the key parameter by which the caller chose the partition.
+     * Sent only for tasks with
      * a group.
      */
     static final String PLACEMENT = "ha-placement";

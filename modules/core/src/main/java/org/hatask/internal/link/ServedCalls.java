@@ -45,11 +45,11 @@ final class ServedCalls {
     /** The maximum number of callers with watermarks. Once a caller is evicted, new callers get "unknown" instead of "not received". */
     static final int MAX_CALLERS = 10_000;
 
-    private final Map<CallKey, RunningCall> running = new HashMap<>();
+    private final Map<CallKey, RunningCall> runningCalls = new HashMap<>();
     private final Map<CallKey, CachedResponse> responses = new LinkedHashMap<>();
-    private final Map<CallKey, Long> denied = new LinkedHashMap<>();
+    private final Map<CallKey, Long> deniedCalls = new LinkedHashMap<>();
     private final LinkedHashMap<Handshake.PeerId, EvictionWatermarks> watermarks = new LinkedHashMap<>(16, 0.75f, true);
-    private long bytes;
+    private long cachedBytes;
     private boolean callerEvicted;
 
     private record CallKey(Handshake.PeerId caller, long id) {}
@@ -78,13 +78,13 @@ final class ServedCalls {
     /** Registers a call that has arrived over the given link. */
     synchronized RegistrationResult register(Handshake.PeerId caller, Frame.Call call, Link link) {
         CallKey key = new CallKey(caller, call.correlationId());
-        if (denied.containsKey(key) || key.id() <= watermarksFor(caller).highestDeniedId) {
+        if (deniedCalls.containsKey(key) || key.id() <= watermarksFor(caller).highestDeniedId) {
             return RegistrationResult.DENIED;
         }
-        if (running.containsKey(key) || responses.containsKey(key)) {
+        if (runningCalls.containsKey(key) || responses.containsKey(key)) {
             return RegistrationResult.DUPLICATE;
         }
-        running.put(key, new RunningCall(call, link));
+        runningCalls.put(key, new RunningCall(call, link));
         return RegistrationResult.NEW;
     }
 
@@ -96,14 +96,14 @@ final class ServedCalls {
      */
     synchronized Link complete(Handshake.PeerId caller, long id, byte[] frame, long now) {
         CallKey key = new CallKey(caller, id);
-        RunningCall finished = running.remove(key);
+        RunningCall finished = runningCalls.remove(key);
         if (finished == null) {
             throw new IllegalStateException("Call " + id + " of node " + caller.nodeId() + " is already completed");
         }
         CachedResponse cached =
                 new CachedResponse(frame.length <= MAX_RESPONSE_SIZE ? frame : tooLargeToCache(id, frame.length), now);
         responses.put(key, cached);
-        bytes += cached.frame().length;
+        cachedBytes += cached.frame().length;
         evictResponses(now);
         return finished.responseLink();
     }
@@ -116,10 +116,10 @@ final class ServedCalls {
      */
     synchronized byte @Nullable [] queryOutcome(Handshake.PeerId caller, long id, Link link, long now) {
         CallKey key = new CallKey(caller, id);
-        RunningCall current = running.get(key);
+        RunningCall current = runningCalls.get(key);
         if (current != null) {
             current.responseLink().detachCall(current.call());
-            running.put(key, new RunningCall(current.call(), link));
+            runningCalls.put(key, new RunningCall(current.call(), link));
             link.attachCall(current.call());
             return null;
         }
@@ -127,11 +127,11 @@ final class ServedCalls {
         if (cached != null) {
             return cached.frame();
         }
-        if (!denied.containsKey(key)) {
+        if (!deniedCalls.containsKey(key)) {
             if (id <= watermarksFor(caller).highestId) {
                 return unknown(id, "the node no longer has a record of the call");
             }
-            denied.put(key, now);
+            deniedCalls.put(key, now);
             evictDenied(now);
         }
         return notReceived(id);
@@ -139,12 +139,12 @@ final class ServedCalls {
 
     /** Returns the peers that have running calls. */
     synchronized Set<Handshake.PeerId> callers() {
-        return running.keySet().stream().map(CallKey::caller).collect(Collectors.toSet());
+        return runningCalls.keySet().stream().map(CallKey::caller).collect(Collectors.toSet());
     }
 
     /** Returns the running calls of a peer. */
     synchronized List<Frame.Call> runningCalls(Handshake.PeerId caller) {
-        return running.entrySet().stream()
+        return runningCalls.entrySet().stream()
                 .filter(entry -> entry.getKey().caller().equals(caller))
                 .map(entry -> entry.getValue().call())
                 .toList();
@@ -160,21 +160,21 @@ final class ServedCalls {
         for (var eldest = responses.entrySet().iterator(); eldest.hasNext(); ) {
             Map.Entry<CallKey, CachedResponse> entry = eldest.next();
             if (responses.size() <= MAX_RESPONSES
-                    && bytes <= MAX_BYTES
+                    && cachedBytes <= MAX_BYTES
                     && now - entry.getValue().sinceNanos() <= MAX_AGE.toNanos()) {
                 return;
             }
             eldest.remove();
-            bytes -= entry.getValue().frame().length;
+            cachedBytes -= entry.getValue().frame().length;
             EvictionWatermarks marks = watermarksFor(entry.getKey().caller());
             marks.highestId = Math.max(marks.highestId, entry.getKey().id());
         }
     }
 
     private void evictDenied(long now) {
-        for (var eldest = denied.entrySet().iterator(); eldest.hasNext(); ) {
+        for (var eldest = deniedCalls.entrySet().iterator(); eldest.hasNext(); ) {
             Map.Entry<CallKey, Long> entry = eldest.next();
-            if (denied.size() <= MAX_DENIED && now - entry.getValue() <= MAX_AGE.toNanos()) {
+            if (deniedCalls.size() <= MAX_DENIED && now - entry.getValue() <= MAX_AGE.toNanos()) {
                 return;
             }
             eldest.remove();

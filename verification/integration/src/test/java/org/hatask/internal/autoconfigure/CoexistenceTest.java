@@ -194,7 +194,7 @@ class CoexistenceTest {
     }
 
     private static String access(MockEnvironment environment, String endpoint) {
-        HaDefaults.add(environment);
+        HaDefaults.addDefaults(environment);
         return environment.getProperty("management.endpoint." + endpoint + ".access");
     }
 
@@ -217,7 +217,7 @@ class CoexistenceTest {
     }
 
     private static String exposed(MockEnvironment environment) {
-        HaDefaults.add(environment);
+        HaDefaults.addDefaults(environment);
         return environment.getProperty("management.endpoints.web.exposure.include");
     }
 
@@ -251,7 +251,7 @@ class CoexistenceTest {
     private static MockEnvironment inTest(String property, String value) {
         MockEnvironment environment = new MockEnvironment().withProperty("ha.enabled", "true");
         TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, property + "=" + value);
-        HaDefaults.add(environment);
+        HaDefaults.addDefaults(environment);
         return environment;
     }
 
