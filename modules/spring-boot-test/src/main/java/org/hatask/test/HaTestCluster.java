@@ -26,6 +26,8 @@ import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -158,7 +160,11 @@ public final class HaTestCluster {
             TaskStore store = memoryStores.computeIfAbsent(
                     environment.getRequiredProperty("ha.cluster"),
                     cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
-            beans.registerSingleton("haTaskStore", tasks.wrap(store));
+            // Primary, so that it also replaces a custom store. The nodes share the store, so no node may close it.
+            RootBeanDefinition definition = new RootBeanDefinition(TaskStore.class, () -> tasks.wrap(store));
+            definition.setPrimary(true);
+            definition.setDestroyMethodName("");
+            ((BeanDefinitionRegistry) beans).registerBeanDefinition("haTestTaskStore", definition);
         }
         // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
         // task metrics.
