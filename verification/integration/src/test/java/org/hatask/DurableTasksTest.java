@@ -532,7 +532,7 @@ class DurableTasksTest {
                 .hasMessageContaining("desk.note");
         assertThatThrownBy(() -> tasks("n1").submit("desk.note"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("1 arguments");
+                .hasMessageContaining("takes 1 argument,");
         assertThatThrownBy(() -> tasks("n1").submit("desk.note", 5)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> tasks("n1").prepare("desk.note", "n").startAfter(Duration.ofSeconds(Long.MAX_VALUE)))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -385,10 +385,14 @@ public abstract class TaskStoreConformanceTest {
                 .started(store.now(), 0, NodeLoss.RERUN));
         TaskRecord others = change(submit(task("mail").build(store)).leasedTo(new Lease("w.2", "n2")));
         submit(task("mail").build(store));
-        assertThat(store.heldBy("w.1")).containsExactlyInAnyOrder(leased.summary(), running.summary());
+        assertThat(store.heldBy("w.1"))
+                .as("heldBy returns summaries")
+                .containsExactlyInAnyOrder(leased.summary(), running.summary());
         assertThat(store.abandoned(10)).isEmpty();
         store.release("w.1");
-        eventually(() -> assertThat(store.abandoned(10)).containsExactlyInAnyOrder(leased, running));
+        eventually(() -> assertThat(store.abandoned(10))
+                .as("abandoned returns complete records")
+                .containsExactlyInAnyOrder(leased, running));
         assertThat(store.abandoned(1)).hasSize(1);
         assertThat(store.heldBy("w.2")).containsExactly(others.summary());
         change(released(leased, store.now()));
@@ -783,6 +787,7 @@ public abstract class TaskStoreConformanceTest {
         store.runMaintenance();
 
         assertThat(store.failedRuns(2))
+                .as("the two oldest failures of each task name, by TaskRecord.failedAt")
                 .extracting(FailedRun::id)
                 .containsExactlyInAnyOrder(
                         parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());

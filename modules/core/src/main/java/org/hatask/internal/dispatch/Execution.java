@@ -741,7 +741,8 @@ final class Execution {
                 + " and may have run: " + unknown.reason()
                 + (!unknown.timedOut() && task.onNodeLoss() == NodeLoss.FAIL
                         ? ". The task is not retried, because it has onNodeLoss = FAIL."
-                        : retry.allowsAnother(1) ? "." : ". The task is not retried, because retry is not configured.");
+                        : retry.allowsAnother(1) ? "." : ". The task is not retried, because retry is not configured.")
+                + (unknown.timedOut() ? " If the task needs more time, raise its timeout in @HaTask." : "");
         HaException error = unknown.timedOut()
                 ? new TaskTimeoutException(message, task.name(), taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, task.name(), taskId, node.id(), null);

@@ -147,6 +147,9 @@ public final class RoleRouter {
             case MASTER ->
                 view.master() == null
                         ? "No master is elected. Members: " + members + "."
+                                + (view.members().stream().anyMatch(Node::mayBecomeMaster)
+                                        ? " Check the coordination store and /actuator/ha/status."
+                                        : " No member may become master. Start a node that is master-eligible.")
                         : "The master " + view.master().nodeId() + " of epoch "
                                 + view.master().epoch() + " is not accepting tasks. Members: " + members + ".";
             case WORKER -> "No worker is accepting tasks. Members: " + members + ". Start another node.";

@@ -146,8 +146,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
         int expected = definition.parameterTypes().size();
         if (arguments.length != expected) {
-            throw new IllegalArgumentException(
-                    "Task '" + task + "' takes " + expected + " arguments, not " + arguments.length + ".");
+            throw new IllegalArgumentException("Task '" + task + "' takes " + expected
+                    + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");
         }
         @Nullable Object[] widened = ArgumentWidening.widen(definition, arguments);
         try {
