@@ -11,8 +11,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Rejects cold standby in combination with ahead-of-time (AOT) processing, both during the build and at startup. Cold
- * standby, in which {@code @PrimaryOnly} beans start only on promotion, changes the bean definitions at startup, but
- * AOT processing has already fixed them.
+ * standby, in which {@code @PrimaryOnly} beans start only when the node becomes master, changes the bean definitions at
+ * startup, but AOT processing has already turned the definitions into code.
  */
 final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 

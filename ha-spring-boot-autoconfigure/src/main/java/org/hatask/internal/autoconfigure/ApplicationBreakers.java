@@ -8,7 +8,11 @@ import java.util.stream.Collectors;
 import org.hatask.internal.failure.NodeBreakers;
 import org.springframework.aop.support.AopUtils;
 
-/** Creates a view of a circuit breaker registry that hides the breakers which HA Task keeps for the nodes. */
+/**
+ * Creates a view of a circuit breaker registry that hides the breakers which HA Task keeps for the nodes. The health
+ * indicator for circuit breakers uses this view, so that the failure of another node does not appear in the health of
+ * this application.
+ */
 public final class ApplicationBreakers {
 
     private ApplicationBreakers() {}

@@ -14,7 +14,7 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
      * Finds the data source.
      *
      * @param prefix the prefix of the properties {@code type} and {@code data-source}, for error messages
-     * @param configuredName the bean name, or null for the only or primary data source
+     * @param configuredName the bean name, or null for the only or {@code @Primary} data source
      * @throws NoDataSourceException if the data source is missing or ambiguous
      */
     static ApplicationDataSource find(
@@ -40,9 +40,9 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
                     "Set spring.datasource.url and add the driver of your database, or set another " + prefix
                             + ".type.");
         }
-        DataSource only = beans.getBeanProvider(DataSource.class).getIfUnique();
+        DataSource uniqueDataSource = beans.getBeanProvider(DataSource.class).getIfUnique();
         return names.stream()
-                .filter(name -> beans.getBean(name) == only)
+                .filter(name -> beans.getBean(name) == uniqueDataSource)
                 .findFirst()
                 .orElseThrow(() -> new NoDataSourceException(
                         prefix
@@ -65,8 +65,8 @@ record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans)
     /** Thrown at startup if the data source or Spring JDBC is missing. */
     static final class NoDataSourceException extends HaException {
 
-        NoDataSourceException(String problem, String cure) {
-            super(problem, cure, null);
+        NoDataSourceException(String problem, String remedy) {
+            super(problem, remedy, null);
         }
     }
 }

@@ -2,7 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import org.hatask.internal.actuator.HaReport;
 
-/** Describes the configured architecture for {@code /actuator/ha}. */
+/** Describes the configured topology and election in sentences, for the operators who read {@code /actuator/ha}. */
 final class Architectures {
 
     private Architectures() {}
@@ -20,7 +20,7 @@ final class Architectures {
                         "MASTER tasks run on the master, WORKER tasks on the slaves, ANY tasks on all nodes";
                     case PRIMARY_BACKUP -> "the primary executes every task; the backups refuse tasks and traffic";
                 };
-        String failure = !manualElection
+        String whenTheMasterFails = !manualElection
                 ? "another node is elected; calls of MASTER tasks wait meanwhile"
                 : primaryBackup
                         ? "calls fail until the primary is back or an operator promotes a backup"
@@ -31,6 +31,6 @@ final class Architectures {
                 primaryBackup ? HaProperties.name(properties.standby()) : null,
                 HaProperties.name(properties.strategy()),
                 executes,
-                failure);
+                whenTheMasterFails);
     }
 }

@@ -6,8 +6,9 @@ import java.util.stream.Stream;
 import org.hatask.internal.link.ClusterKeys;
 
 /**
- * Finds the cluster key. The key comes from {@code ha.security.key}. If that property is missing and all nodes must be
- * on this machine, the key comes from a file of the current user.
+ * Finds the cluster key, the shared secret with which nodes authenticate each other. The key comes from
+ * {@code ha.security.key}. If that property is missing and all nodes must be on this machine, the key comes from a file
+ * of the current user.
  *
  * <p>The key is never kept in the coordination store, because every reader of the store could then act as a node.
  */
@@ -16,10 +17,10 @@ final class ClusterKeyLookup {
     private ClusterKeyLookup() {}
 
     /**
-     * Returns the cluster key, followed by the accepted keys.
+     * Returns the cluster key, followed by the other keys that this node accepts during a key rotation.
      *
-     * @throws MissingSecretException if the nodes may be on several machines and the key or the ZooKeeper credentials
-     *     are missing
+     * @throws MissingSecretException if the nodes may be on several machines and the key or the ZooKeeper
+     *     credentials are missing
      */
     static ClusterKeys find(HaProperties.SecurityProperties security, CoordinationEndpoint endpoint) {
         byte[] configured = security.keyBytes();

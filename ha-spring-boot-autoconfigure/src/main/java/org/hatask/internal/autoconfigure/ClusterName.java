@@ -9,10 +9,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * The name of the cluster.
+ * The name of the cluster. Nodes with the same name and the same ZooKeeper or database form one cluster.
  *
- * @param value {@code ha.cluster}, else the application's name, else its main class. There is no constant default, so
- *     that unrelated applications do not form a cluster by accident
+ * @param value {@code ha.cluster}, else the application's name, else its main class. There is no constant default,
+ *     so that unrelated applications do not form a cluster by accident
  */
 record ClusterName(String value) {
 

@@ -3,7 +3,8 @@ package org.hatask.internal.autoconfigure;
 import java.nio.file.Path;
 
 /**
- * The location and accessibility of the coordination store.
+ * The location and accessibility of the coordination store. That store, ZooKeeper or a database, holds the members and
+ * the master. Its accessibility decides which secrets must be configured; see {@link ClusterKeyLookup}.
  *
  * @param address the address of the servers, for messages
  * @param isOnThisMachine whether the store is reachable only from this machine, so that all nodes must be local
@@ -12,6 +13,6 @@ import java.nio.file.Path;
  */
 record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isUnauthenticated, Path directory) {
 
-    /** Used unless the development server provides a data directory. */
+    /** Used unless the development server (see {@link CoordinationServer}) provides a data directory. */
     static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
 }

@@ -17,14 +17,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.StringUtils;
 
 /**
- * The ZooKeeper that this node uses: an external ensemble, an embedded ensemble or the development server, which the
- * nodes of one machine share if nothing is configured. This is a
- * bean so that Spring stops an embedded server after all its clients.
+ * The ZooKeeper that this node uses. This is an external ensemble (a group of ZooKeeper servers), an embedded ensemble
+ * whose servers run inside the application's nodes, or the <em>development server</em>: one embedded server that the
+ * nodes of one machine share if nothing is configured. This record is a bean, so that Spring stops an embedded server
+ * after all its clients.
  *
  * @param connectString the addresses of the servers
  * @param own the {@code host:port} of the ensemble peer in this process, or null if there is none
  * @param login the credentials for embedded servers; null for an external ensemble
- * @param tickTime the tick time of the servers
+ * @param tickTime the servers' {@code tickTime}, ZooKeeper's basic unit of time
  * @param hosted the server in this process; null for an external ensemble
  */
 record CoordinationServer(
@@ -54,28 +55,31 @@ record CoordinationServer(
         String servers = connectString(zookeeper);
         String host = properties.ownNode().host();
         // A loopback address does not prove that all nodes are local: each machine may run a server of the ensemble,
-        // or a proxy.
-        boolean expectsOthers = zookeeper.isExternal()
+        // or a proxy. A configured cluster key together with a non-loopback ha.node.host indicates other machines.
+        boolean expectsOtherMachines = zookeeper.isExternal()
                 && properties.security().key() != null
                 && StringUtils.hasText(host)
                 && !host.equals("::1")
                 && !NodeIdentity.isLoopback(host);
         return new CoordinationEndpoint(
                 servers,
-                NodeIdentity.isLoopback(servers) && !expectsOthers,
+                NodeIdentity.isLoopback(servers) && !expectsOtherMachines,
                 auth(zookeeper) == null,
                 directory(zookeeper));
     }
 
-    /** Returns {@code ha.zookeeper.auth}, or null if its password is empty, as after a missing file or variable. */
+    /**
+     * Returns {@code ha.zookeeper.auth}, or null if its password is empty, which happens if the password comes from a
+     * missing file or variable.
+     */
     private static @Nullable String auth(HaProperties.ZooKeeperProperties zookeeper) {
         String auth = zookeeper.auth();
         return auth == null || auth.matches("[^:]*:\\s*") ? null : auth;
     }
 
     /**
-     * Returns the directory of the key file. The development server uses its data directory, so that exactly the
-     * processes that share the data also share the key.
+     * Returns the directory of the {@link LocalKeyFile}. The development server uses its data directory, so that
+     * exactly the processes that share the data also share the key.
      */
     private static Path directory(HaProperties.ZooKeeperProperties zookeeper) {
         if (zookeeper.isExternal() || !zookeeper.embedded().ensemble().isEmpty()) {

@@ -13,7 +13,8 @@ import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
 
 /**
- * The address of a database, taken from its JDBC URL.
+ * The address of a database, taken from its JDBC URL. The address appears in messages, and shows whether nodes on other
+ * machines could use the database for coordination.
  *
  * @param text the URL without credentials and parameters, which may contain a password
  */
@@ -48,18 +49,20 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
     }
 
     static DatabaseAddress of(String url) {
-        String plain =
+        String urlWithoutSecrets =
                 url.replaceFirst("[?;].*", "").replaceFirst("//[^/@]*@", "//").replaceAll(",password=[^,)]*", "");
         Matcher servers = SERVERS.matcher(url);
+        // A URL without a host is local if it names an embedded H2 database.
         boolean local = servers.matches()
                 ? servers.group(1).isEmpty() || NodeIdentity.isLoopback(servers.group(1))
                 : url.startsWith("jdbc:h2:");
-        return new DatabaseAddress(plain, local);
+        return new DatabaseAddress(urlWithoutSecrets, local);
     }
 
     /**
      * Returns the coordination endpoint. Databases are often reached through a proxy on each machine, so a loopback
-     * address is not conclusive. A single machine needs no key, so a configured key indicates several machines.
+     * address is not conclusive. Nodes on a single machine need no {@code ha.security.key}, so a configured key
+     * ({@code hasKey}) indicates several machines.
      */
     CoordinationEndpoint endpoint(boolean hasKey) {
         return new CoordinationEndpoint(

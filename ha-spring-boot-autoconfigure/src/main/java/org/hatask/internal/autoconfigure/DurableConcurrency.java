@@ -17,8 +17,10 @@ import org.springframework.boot.jdbc.metadata.HikariDataSourcePoolMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * Fits {@code ha.durable.concurrency} to the application's connection pool. Any durable task may hold a connection for as long as it runs,
- * and no annotation shows that reliably.
+ * Chooses the default of {@code ha.durable.concurrency}, so that durable tasks cannot use up the application's
+ * connection pool. The property is the number of <em>slots</em>: how many durable tasks of one name run at a time on
+ * this node. Any durable task may hold a connection for as long as it runs, and no annotation shows reliably which
+ * tasks do.
  */
 final class DurableConcurrency {
 
@@ -40,9 +42,9 @@ final class DurableConcurrency {
     static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {
         PoolSize pool = POOL_METADATA_PRESENT ? PoolInspector.find(beans) : null;
         // All names together get twice the slots of one name, so two fifths leave a fifth of the pool free.
-        int fitting = pool == null ? threads : Math.max(1, pool.size() * 2 / 5);
-        int concurrency = configured != null ? configured : Math.min(threads, fitting);
-        int running = Math.min(concurrency, threads) * Math.min(taskNames, 2);
+        int slotsThatFitPool = pool == null ? threads : Math.max(1, pool.size() * 2 / 5);
+        int concurrency = configured != null ? configured : Math.min(threads, slotsThatFitPool);
+        int maxRunningTasks = Math.min(concurrency, threads) * Math.min(taskNames, 2);
 
         if (concurrency > threads) {
             log.warn(
@@ -52,12 +54,12 @@ final class DurableConcurrency {
                     threads,
                     threads);
         }
-        if (pool != null && pool.known() && running >= pool.size()) {
+        if (pool != null && pool.known() && maxRunningTasks >= pool.size()) {
             log.warn(
                     "Up to {} durable tasks run at a time on this node (ha.durable.concurrency is {}), but the connection pool has only {}"
                             + " connections. If these tasks use transactions, web requests will wait for a connection and may fail."
                             + " Enlarge the pool (spring.datasource.hikari.maximum-pool-size) or lower ha.durable.concurrency",
-                    running,
+                    maxRunningTasks,
                     concurrency,
                     pool.size());
         } else if (pool != null && configured == null && concurrency < threads) {
@@ -96,19 +98,22 @@ final class DurableConcurrency {
                     beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
                             .toList());
             ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
-            boolean borrows = beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedConnections;
+            boolean storeReservesConnections =
+                    beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedConnections;
             DataSource primary = dataSources.getIfUnique();
             return (primary != null ? Stream.of(primary) : dataSources.stream())
-                    .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), borrows))
+                    .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), storeReservesConnections))
                     .min(Comparator.comparing(PoolSize::size))
                     .orElse(null);
         }
 
-        private static PoolSize of(@Nullable DataSourcePoolMetadata metadata, boolean borrows) {
+        private static PoolSize of(@Nullable DataSourcePoolMetadata metadata, boolean storeReservesConnections) {
             Integer max = metadata == null ? null : metadata.getMax();
             int size = max != null && max > 0 ? max : ASSUMED_SIZE;
-            int kept = borrows && !(metadata instanceof HikariDataSourcePoolMetadata) ? RESERVED_CONNECTIONS : 0;
-            return new PoolSize(Math.max(1, size - kept), max != null && max > 0);
+            int reservedConnections = storeReservesConnections && !(metadata instanceof HikariDataSourcePoolMetadata)
+                    ? RESERVED_CONNECTIONS
+                    : 0;
+            return new PoolSize(Math.max(1, size - reservedConnections), max != null && max > 0);
         }
     }
 }

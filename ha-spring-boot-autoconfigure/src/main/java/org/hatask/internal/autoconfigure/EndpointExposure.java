@@ -15,8 +15,8 @@ enum EndpointExposure {
     NONE,
 
     /**
-     * Only roles, members and health are served. Applies if {@link HaDefaults} exposed the endpoint and the console is
-     * off.
+     * Only roles, members and health are served. Applies if {@link HaDefaults} exposed the endpoint and the web console
+     * is off.
      */
     OVERVIEW,
 

@@ -91,6 +91,9 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Configures the engine, which finds, dispatches and executes tasks. The node joins the cluster when the application
  * starts, and leaves when the application stops.
+ *
+ * <p>The engine consists of all beans of HA Task. This class only connects them; each class explains its own purpose. A
+ * <em>durable task</em> is a call that is stored before execution, and {@link TaskManager} runs these tasks.
  */
 @AutoConfiguration(
         after = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class},
@@ -100,8 +103,8 @@ import org.springframework.util.function.SingletonSupplier;
 public class HaAutoConfiguration {
 
     /**
-     * Is static and looks up its dependencies lazily, so that no other bean is created before the post-processors
-     * exist.
+     * Creates the post-processor. The method is static and looks up the dependencies lazily, so that no other bean is
+     * created before the post-processors exist.
      */
     @Bean
     static HaTaskBeanPostProcessor haTaskBeanPostProcessor(ConfigurableListableBeanFactory beans) {
@@ -125,8 +128,9 @@ public class HaAutoConfiguration {
     }
 
     /**
-     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link FiringProcessor}. The bean is found by
-     * type, because its name differs between Spring versions.
+     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link FiringProcessor}, which distinguishes
+     * calls by the scheduler from ordinary calls. The bean is found by type, because its name differs between Spring
+     * versions.
      */
     @Bean
     static BeanFactoryPostProcessor haFiringProcessor() {
@@ -250,8 +254,8 @@ public class HaAutoConfiguration {
     }
 
     /**
-     * Registers the same specification as {@code @LoadBalancerClient}, which would log a warning on an
-     * auto-configuration.
+     * Registers {@link HaLoadBalancerConfiguration} with Spring Cloud LoadBalancer, which selects the node for a call.
+     * The annotation {@code @LoadBalancerClient} would do the same, but causes a warning on an auto-configuration.
      *
      * <p>A later specification for a service replaces an earlier one, and auto-configurations come last. This
      * specification therefore includes the application's configurations, and lists them first so that their beans take
@@ -280,10 +284,10 @@ public class HaAutoConfiguration {
     /** Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer. */
     private static ReactiveLoadBalancer<ServiceInstance> balancer(
             @Nullable LoadBalancerClientFactory factory, Strategies strategies) {
-        ReactiveLoadBalancer<ServiceInstance> own = factory == null
+        ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
                 ? null
                 : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
-        return own != null ? own : new TaskLoadBalancer(strategies);
+        return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer(strategies);
     }
 
     @Bean
@@ -321,8 +325,8 @@ public class HaAutoConfiguration {
     }
 
     /**
-     * Depends on the node lifecycle, so that the manager starts after the node and stops before the node. The node
-     * leaves the cluster only after the manager's last write.
+     * Creates the manager of durable tasks. The bean depends on the node lifecycle, so that the manager starts after
+     * the node and stops before the node. The node leaves the cluster only after the manager's last write.
      */
     @Bean
     TaskManager haTaskManager(
@@ -354,8 +358,10 @@ public class HaAutoConfiguration {
 
     private static WorkerSettings workerSettings(
             HaProperties.DurableProperties durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
-        int names = (int) tasks.all().stream().filter(TaskDefinition::isStored).count();
-        return durable.settings(DurableConcurrency.choose(durable.concurrency(), executor.threads(), names, beans));
+        int storedTaskCount =
+                (int) tasks.all().stream().filter(TaskDefinition::isStored).count();
+        return durable.settings(
+                DurableConcurrency.choose(durable.concurrency(), executor.threads(), storedTaskCount, beans));
     }
 
     /**
@@ -417,8 +423,9 @@ public class HaAutoConfiguration {
     @Bean
     RoleReadiness haRoleReadiness(
             HaProperties properties, ClusterState cluster, MasterRole role, ConfigurableApplicationContext context) {
-        boolean onlyThePrimary = properties.topology() == HaProperties.Topology.PRIMARY_BACKUP;
-        RoleReadiness readiness = new RoleReadiness(context, cluster, () -> !onlyThePrimary || role.isActive());
+        boolean onlyMasterAcceptsTraffic = properties.topology() == HaProperties.Topology.PRIMARY_BACKUP;
+        RoleReadiness readiness =
+                new RoleReadiness(context, cluster, () -> !onlyMasterAcceptsTraffic || role.isActive());
         cluster.addListener(readiness);
         return readiness;
     }

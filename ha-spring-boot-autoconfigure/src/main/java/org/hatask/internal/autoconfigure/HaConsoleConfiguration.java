@@ -25,8 +25,8 @@ import org.springframework.web.servlet.handler.SimpleUrlHandlerMapping;
 import reactor.core.publisher.Mono;
 
 /**
- * Configures the console next to the actuator. Spring Boot adds this configuration to the management context if there
- * is a management port, and otherwise to the application context.
+ * Configures the console, a web page for operators, on the actuator's port. Spring Boot adds this configuration to the
+ * management context if there is a management port, and otherwise to the application context.
  */
 @ManagementContextConfiguration(proxyBeanMethods = false)
 @ConditionalOnWebApplication
@@ -51,7 +51,7 @@ class HaConsoleConfiguration {
         return new ConsolePage(endpoint, access.accessFor(ENDPOINT, Access.READ_ONLY) == Access.UNRESTRICTED);
     }
 
-    private static boolean isSecured() {
+    private static boolean hasSpringSecurity() {
         return ClassUtils.isPresent(
                 "org.springframework.security.web.csrf.CsrfToken", HaConsoleConfiguration.class.getClassLoader());
     }
@@ -64,7 +64,7 @@ class HaConsoleConfiguration {
 
         @Bean
         ConsoleHandler haConsoleHandler(ConsolePage page) {
-            return new ConsoleHandler(page, isSecured() ? new SecurityTokens() : request -> null);
+            return new ConsoleHandler(page, hasSpringSecurity() ? new SecurityTokens() : request -> null);
         }
 
         @Bean
@@ -86,7 +86,7 @@ class HaConsoleConfiguration {
         @Bean
         ReactiveConsoleHandler haConsoleHandler(ConsolePage page) {
             return new ReactiveConsoleHandler(
-                    page, isSecured() ? new ReactiveSecurityTokens() : exchange -> Mono.empty());
+                    page, hasSpringSecurity() ? new ReactiveSecurityTokens() : exchange -> Mono.empty());
         }
 
         @Bean

@@ -51,7 +51,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures the coordination store, the membership and the election of masters. */
+/**
+ * Configures the coordination store, the membership and the election of masters. The coordination store ({@link Store})
+ * holds the state that all nodes must agree on, such as the members and the master. The store is ZooKeeper, a database,
+ * or memory for a standalone node and for tests.
+ */
 @AutoConfiguration
 @EnableConfigurationProperties(HaProperties.class)
 @Import({ZooKeeperConfigurations.ForCoordination.class, ZooKeeperConfigurations.MissingForCoordination.class})
@@ -150,8 +154,9 @@ public class HaCoordinationAutoConfiguration {
     }
 
     /**
-     * Is the {@code @Primary} bean, so that every bean that injects a {@link Store} gets this wrapper and not the store
-     * itself.
+     * Wraps the store to keep this node out of the cluster while its task declarations conflict with those of other
+     * nodes. The wrapper is the {@code @Primary} bean, so that every bean that injects a {@link Store} gets this
+     * wrapper and not the store itself.
      */
     @Bean
     @Primary
@@ -188,7 +193,10 @@ public class HaCoordinationAutoConfiguration {
         return new StoreElection(strategy, store, cluster, role);
     }
 
-    /** Exists even without groups, because this bean also provides the mastership of the cluster. */
+    /**
+     * Manages groups, which are masterships separate from that of the cluster. The bean exists even without groups,
+     * because other beans also query the mastership of the cluster through this bean.
+     */
     @Bean
     StoreGroups haGroups(
             HaProperties properties,
@@ -283,7 +291,10 @@ public class HaCoordinationAutoConfiguration {
             });
         }
 
-        /** Refuses traffic before the beans of the primary stop. */
+        /**
+         * Updates the readiness at a planned change of master, so that traffic is refused before the
+         * {@code @PrimaryOnly} beans stop.
+         */
         @Override
         public CompletableFuture<?> onHandOver(long epoch, String cause) {
             return CompletableFuture.runAsync(() -> readiness.get().update(), eventExecutor);

@@ -23,8 +23,8 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Adds default values for Spring properties. The application can override them, except that only a test itself can
- * override {@code ha.enabled=false} in that test.
+ * Adds default values for Spring properties. The application can override them, with one exception: in a test,
+ * {@code ha.enabled} is false unless the test's own properties set it.
  *
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
@@ -51,8 +51,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
 
     /**
-     * ZooKeeper and Curator log a stack trace for every lost connection. The engine logs one line for the loss and one
-     * for the recovery.
+     * ZooKeeper and Curator log a stack trace for every lost connection. HA Task logs one line for the loss and one for
+     * the recovery.
      */
     private static final Map<String, String> LOG_LEVELS = Map.of(
             "logging.level.org.apache.zookeeper", "ERROR",

@@ -40,7 +40,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** Configures the endpoint, the health report and the outage log if Spring Boot's actuator is on the class path. */
+/**
+ * Configures the endpoint {@code /actuator/ha}, the health report and the outage log if Spring Boot's actuator is on
+ * the class path.
+ */
 @AutoConfiguration(after = {HaAutoConfiguration.class, HaStandbyAutoConfiguration.class})
 @ConditionalOnClass(
         name = {
@@ -65,8 +68,9 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Removes the operations that must not be exposed. A removed operation gets no mapping in any web stack, so no
-     * request can reach it.
+     * Restricts the endpoint if only {@link HaDefaults} has exposed it. All operations are then removed if the guard
+     * against remote requests is not exact, and all but the overview unless the exposure is
+     * {@link EndpointExposure#FULL}. A removed operation gets no mapping in any web stack, so no request can reach it.
      */
     @Bean
     OperationFilter<WebOperation> haWebOperationFilter(ApplicationContext context) {
@@ -83,8 +87,9 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the stack that serves the
-     * endpoints. In a servlet application without a {@code DispatcherServlet} bean, that stack is always Jersey.
+     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the web stack that serves the
+     * endpoints. This holds for WebFlux and Spring MVC, but not for Jersey, which serves the endpoints in a servlet
+     * application without a {@code DispatcherServlet} bean.
      */
     private static boolean hasExactGuard(ApplicationContext context) {
         if (!context.containsBean("servletContext")) {

@@ -41,7 +41,8 @@ import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 
 /**
- * Installs the {@link EndpointGuard} in front of the endpoint, on the application's port or on the management port.
+ * Installs the {@link EndpointGuard} in front of {@code /actuator/ha} to reject requests from untrusted hosts, on the
+ * application's port or on the management port.
  */
 @ManagementContextConfiguration(proxyBeanMethods = false)
 @ConditionalOnWebApplication
@@ -114,10 +115,15 @@ class HaEndpointGuardConfiguration {
             return registration;
         }
 
-        /** If Jersey runs as a filter, the container does not separate Jersey's application path from the rest. */
+        /**
+         * Returns whether the request is for the path or below. If Jersey runs as a filter, there is no path info, and
+         * the servlet path starts with Jersey's application path. The path may then appear anywhere.
+         */
         private static boolean isBelow(String path, HttpServletRequest request) {
-            String within = request.getPathInfo();
-            return within == null ? (request.getServletPath() + "/").contains(path) : (within + "/").startsWith(path);
+            String pathInfo = request.getPathInfo();
+            return pathInfo == null
+                    ? (request.getServletPath() + "/").contains(path)
+                    : (pathInfo + "/").startsWith(path);
         }
     }
 
@@ -140,7 +146,10 @@ class HaEndpointGuardConfiguration {
             };
         }
 
-        /** Treats HTTP/1.0 as a proxy: by default, nginx uses that version and adds no header. */
+        /**
+         * Describes the request for the guard. An HTTP/1.0 request gets no local address and therefore counts as
+         * remote: by default, an nginx proxy uses that version and adds no header.
+         */
         private static EndpointGuard.EndpointRequest toGuardRequest(HttpServletRequest request) {
             HttpServletRequest received = received(request);
             return new EndpointGuard.EndpointRequest(
@@ -164,7 +173,7 @@ class HaEndpointGuardConfiguration {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     static class ReactiveGuardConfiguration {
 
-        /** Has no order, so the filter runs after authentication. */
+        /** Creates the filter without an order, so that the filter runs last, after authentication. */
         @Bean
         WebFilter haEndpointFilter(EndpointGuard guard, PathMappedEndpoints endpoints, BeanFactory beans) {
             PathPattern pattern = PathPatternParser.defaultInstance.parse(path(endpoints) + "/**");

@@ -31,7 +31,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Configures failure detection, which decides which nodes are healthy enough to receive tasks. */
+/**
+ * Configures failure detection, which decides which nodes are healthy enough to receive tasks. {@link NodeHealth}
+ * evaluates all nodes, and {@link StuckTaskWatchdog} detects tasks on this node that ignore their timeout.
+ */
 @Configuration(proxyBeanMethods = false)
 class HaFailureConfiguration {
 
@@ -49,7 +52,7 @@ class HaFailureConfiguration {
             ObjectProvider<LinkTransport> transport,
             ObjectProvider<StuckTaskWatchdog> stuckTasks) {
         Supplier<LinkTransport> links = SingletonSupplier.of(transport::getObject);
-        Supplier<StuckTaskWatchdog> own = SingletonSupplier.of(stuckTasks::getObject);
+        Supplier<StuckTaskWatchdog> watchdog = SingletonSupplier.of(stuckTasks::getObject);
         FailureSettings settings = properties.failureDetection().settings();
         return new NodeHealth(
                 settings,
@@ -62,7 +65,9 @@ class HaFailureConfiguration {
                 cluster::view,
                 node -> links.get().isReachable(node),
                 () -> selfReports(
-                        cluster.view().self(), own.get().state(), links.get().links()),
+                        cluster.view().self(),
+                        watchdog.get().state(),
+                        links.get().links()),
                 new HealthEventPublisher(threads.events(), cluster, events),
                 System::nanoTime,
                 Clock.systemUTC());
@@ -75,7 +80,8 @@ class HaFailureConfiguration {
             ClusterState cluster,
             NodeHealth health,
             MasterElection election) {
-        // With manual election, no other node replaces a suspect master.
+        // A node with a stuck task refuses work only if another node can replace it. With manual election, no other
+        // node replaces the master.
         boolean staysMaster = properties.strategy() == HaProperties.ElectionMode.MANUAL;
         return new StuckTaskWatchdog(
                 executor,
@@ -91,9 +97,9 @@ class HaFailureConfiguration {
         return new HealthTimer(stuckTasks, health);
     }
 
-    /** Returns the latest report of every node, including this node. */
+    /** Returns what each node, including this node, last reported about its own stuck and overdue tasks. */
     private static List<HealthReport> selfReports(
-            Node self, StuckTaskWatchdog.WatchdogStatus own, List<LinkInfo> links) {
+            Node self, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             if (link.report() != null) {
@@ -101,7 +107,7 @@ class HaFailureConfiguration {
             }
         }
         List<HealthReport> reports = new ArrayList<>();
-        reports.add(new HealthReport(self.id(), self.incarnation(), own.suspect(), own.overdue()));
+        reports.add(new HealthReport(self.id(), self.incarnation(), ownStatus.suspect(), ownStatus.overdue()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {

@@ -17,8 +17,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** Configures the {@link JdbcFence} in the application's database. */
+/**
+ * Configures the {@link JdbcFence} in the application's database. A fence rejects the writes of a former master, by
+ * comparing the epoch, a number that increases with every new master.
+ */
 @AutoConfiguration(
+        // Spring Boot 3 and 4 have these classes in different packages.
         afterName = {
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
@@ -29,29 +33,38 @@ public class HaFenceAutoConfiguration {
 
     @Bean
     JdbcFence.Factory haFenceFactory(HaProperties properties, ObjectProvider<HaCluster> cluster) {
-        return (dataSource, table, defaultName) -> new TableFence(
-                dataSource, table, defaultName, properties.enabled() ? null : () -> epoch(cluster.getIfAvailable()));
+        // Only a standalone node (ha.enabled=false) gets the supplier. Its epochs are unrelated to those of a real
+        // cluster, so the fence must recognize them and use NO_CLUSTER instead. In a cluster, the fence uses the epoch
+        // of the running task.
+        return (dataSource, table, defaultFenceName) -> new TableFence(
+                dataSource,
+                table,
+                defaultFenceName,
+                properties.enabled() ? null : () -> standaloneEpoch(cluster.getIfAvailable()));
     }
 
-    /** Is lazy, so that an application without a fence needs no table and no database at startup. */
+    /**
+     * Creates the default fence, which has the cluster's name. The bean is lazy, so that an application without a fence
+     * needs no table and no database at startup.
+     */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(DataSource.class)
     @DependsOnDatabaseInitialization
     JdbcFence haFence(
-            JdbcFence.Factory fences,
+            JdbcFence.Factory fenceFactory,
             DataSource dataSource,
             HaProperties properties,
             Environment environment,
             ListableBeanFactory beans) {
-        return fences.create(
+        return fenceFactory.create(
                 dataSource,
                 properties.fence().table(),
                 ClusterName.of(properties, environment, beans).value());
     }
 
-    private static long epoch(@Nullable HaCluster cluster) {
+    private static long standaloneEpoch(@Nullable HaCluster cluster) {
         return cluster == null ? JdbcFence.NO_CLUSTER : cluster.epoch().orElse(JdbcFence.NO_CLUSTER);
     }
 }

@@ -37,7 +37,11 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.web.context.WebApplicationContext;
 
-/** Configures the links between nodes. */
+/**
+ * Configures the links: the authenticated connections that carry calls and heartbeats between nodes. A link is a
+ * WebSocket connection to the application's own web server, or a connection in memory for a standalone node and for
+ * tests.
+ */
 @AutoConfiguration(after = HaCoordinationAutoConfiguration.class)
 @EnableConfigurationProperties(HaProperties.class)
 public class HaLinkAutoConfiguration {
@@ -47,7 +51,7 @@ public class HaLinkAutoConfiguration {
         return new TaskReceiver(registrar::registry, codec, executor);
     }
 
-    /** Is lazy, because the configured certificates may not exist where tests run. */
+    /** Loads the TLS settings lazily, because the configured certificates may not exist where tests run. */
     @Bean
     @Lazy
     LinkTls haLinkTls(HaProperties properties, ObjectProvider<SslBundles> bundles, Environment environment) {

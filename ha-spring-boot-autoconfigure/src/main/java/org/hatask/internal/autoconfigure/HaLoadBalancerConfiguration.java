@@ -10,9 +10,10 @@ import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Configures Spring Cloud LoadBalancer's child context for the service {@code ha-task}. This class is not a {@code
- * @Configuration} and is never scanned, so that the application's own services are not balanced over the nodes. An
- * application's configuration for the same service is registered first.
+ * Configures Spring Cloud LoadBalancer's child context for the service {@code ha-task}, whose instances are the nodes
+ * that may execute a call. This class is not a {@code @Configuration} and is never scanned, because its beans would
+ * otherwise apply to all load-balanced clients of the application. An application's configuration for the same service
+ * is registered first.
  */
 class HaLoadBalancerConfiguration {
 

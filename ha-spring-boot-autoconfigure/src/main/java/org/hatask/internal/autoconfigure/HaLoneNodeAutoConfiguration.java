@@ -16,8 +16,9 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 
 /**
- * Configures a standalone node ({@code ha.enabled=false}), which keeps the coordination store, the links and the task
- * store in memory. Cluster tests supply these three beans themselves and share them between several nodes.
+ * Configures a standalone node ({@code ha.enabled=false}), which is a cluster of its own. The usual engine runs, but
+ * the coordination store, the network and the task store are replaced by versions in memory. Cluster tests supply these
+ * three beans themselves and share them between several nodes.
  */
 @AutoConfiguration(
         before = {

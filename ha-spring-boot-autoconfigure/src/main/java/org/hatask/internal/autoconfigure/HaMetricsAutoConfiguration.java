@@ -33,6 +33,7 @@ import org.springframework.util.function.SingletonSupplier;
 /** Configures the metrics if the application has a {@link MeterRegistry}. */
 @AutoConfiguration(
         after = HaAutoConfiguration.class,
+        // Spring Boot 3 and 4 have these classes in different packages.
         afterName = {
             "org.springframework.boot.actuate.autoconfigure.metrics.MetricsAutoConfiguration",
             "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration",
@@ -53,7 +54,10 @@ public class HaMetricsAutoConfiguration {
         return new TaskTimers(SingletonSupplier.of(registry::getObject));
     }
 
-    /** Suppresses the meters that observations would create. {@link TaskTimers} measures the same at a lower cost. */
+    /**
+     * Suppresses the meters that Micrometer would derive from {@link TaskObservations}, which exist for tracing.
+     * {@link TaskTimers} measures the same at a lower cost.
+     */
     @Bean
     static MeterFilter haNoMetersOfObservations() {
         return MeterFilter.deny(id -> TaskObservations.isMeterOfObservation(id.getName()));

@@ -96,7 +96,7 @@ public record HaProperties(
                 "ha.standby",
                 name(standby),
                 "left out unless ha.topology=primary-backup, the only topology with standby nodes");
-        // A node with ha.enabled=false stores nothing.
+        // A node with ha.enabled=false keeps its tasks in memory, so the encryption settings do not apply.
         if (enabled && taskStore.encrypt()) {
             require(
                     taskStore.type() != TaskStoreProperties.TaskStoreType.MEMORY,
@@ -117,7 +117,10 @@ public record HaProperties(
         tasks = Map.copyOf(tasks);
     }
 
-    /** Returns the encryption of the JDBC task store. A generated development key is never used for encryption. */
+    /**
+     * Returns the encryption of the JDBC task store. Only a configured key is used, never the generated key of the
+     * {@link LocalKeyFile}.
+     */
     Encryption taskEncryption() {
         Encryption.Mode mode = !taskStore.encrypt()
                 ? Encryption.Mode.OFF
@@ -131,7 +134,10 @@ public record HaProperties(
                                 .toList());
     }
 
-    /** Returns the configured value. The default is true for a standalone node and with the development server. */
+    /**
+     * Returns whether to warn when a task modifies an argument. The default is true for a standalone node and with the
+     * development server.
+     */
     boolean warnsOfChangedArguments() {
         Boolean configured = dispatch.warnOfChangedArguments();
         return configured != null
@@ -161,7 +167,10 @@ public record HaProperties(
         return enabled ? node : new NodeProperties(node.id(), node.host(), true, true, node.weight(), node.zone());
     }
 
-    /** Returns the effective role of a task in this topology. */
+    /**
+     * Returns the effective role of a task. With primary-backup, the master executes every task. A standalone node is
+     * always master and has no workers, so WORKER becomes ANY.
+     */
     Role role(Role declared) {
         if (topology == Topology.PRIMARY_BACKUP) {
             return Role.MASTER;
@@ -420,6 +429,7 @@ public record HaProperties(
         public EmbeddedProperties {
             ensemble = List.copyOf(ensemble);
             if (!ensemble.isEmpty() && ZooKeeperConfigurations.isModulePresent()) {
+                // Parsed only to reject an invalid value early.
                 EnsembleSettings.parse(ensemble, remoteClients);
             }
             require(port > 0 && port < 65536, "ha.zookeeper.embedded.port", port, "a port between 1 and 65535");

@@ -28,7 +28,10 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 import reactor.core.publisher.Mono;
 
-/** Configures cold standby, in which {@code @PrimaryOnly} beans exist only on the primary. */
+/**
+ * Configures cold standby, in which {@code @PrimaryOnly} beans exist only on the primary, which is the master of the
+ * primary-backup topology. On the other nodes, using such a bean throws a {@link StandbyException}.
+ */
 @AutoConfiguration(after = HaAutoConfiguration.class)
 @ConditionalOnProperty(prefix = "ha", name = "enabled", matchIfMissing = true)
 @Conditional(HaStandbyAutoConfiguration.OnColdStandby.class)
@@ -41,9 +44,13 @@ public class HaStandbyAutoConfiguration {
 
     @Bean
     ColdStandby haColdStandby(
-            ConfigurableApplicationContext context, PrimaryOnlyBeans marked, Environment environment) {
+            ConfigurableApplicationContext context, PrimaryOnlyBeans primaryOnlyBeans, Environment environment) {
         return new ColdStandby(
-                context, marked, ShutdownDeadline.drainTimeout(environment), Clock.systemUTC(), System::nanoTime);
+                context,
+                primaryOnlyBeans,
+                ShutdownDeadline.drainTimeout(environment),
+                Clock.systemUTC(),
+                System::nanoTime);
     }
 
     /**

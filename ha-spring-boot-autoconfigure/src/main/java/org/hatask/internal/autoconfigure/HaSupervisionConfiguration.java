@@ -19,7 +19,10 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Connects the {@link Supervisor} to the parts of the engine and to Spring Boot's availability states. */
+/**
+ * Connects the {@link Supervisor} to the parts of the engine and to Spring Boot's availability states. If a part fails
+ * permanently, this node leaves the cluster and reports that it is broken, so that the platform restarts the process.
+ */
 @Configuration(proxyBeanMethods = false)
 class HaSupervisionConfiguration {
 
@@ -37,10 +40,10 @@ class HaSupervisionConfiguration {
         parts.addAll(beans);
         // These steps follow the order of a shutdown. Every step has a time limit, because the failed part may not
         // respond.
-        List<Runnable> leave = List.of(durable::onEngineFailure, node::stop, durable::close, coordination::close);
+        List<Runnable> leaveSteps = List.of(durable::onEngineFailure, node::stop, durable::close, coordination::close);
         return new Supervisor(
                 parts,
-                () -> leave.forEach(HaSupervisionConfiguration::runGuarded),
+                () -> leaveSteps.forEach(HaSupervisionConfiguration::runGuarded),
                 () -> {
                     publish(context, LivenessState.BROKEN);
                     publish(context, ReadinessState.REFUSING_TRAFFIC);
@@ -56,7 +59,10 @@ class HaSupervisionConfiguration {
         }
     }
 
-    /** Publishes again if the state was overwritten, which Spring Boot does at the end of startup. */
+    /**
+     * Publishes the state unless it is already in effect. The supervisor repeats this call, because Spring Boot
+     * overwrites the state at the end of startup.
+     */
     private static void publish(ApplicationContext context, AvailabilityState state) {
         ApplicationAvailability availability =
                 context.getBeanProvider(ApplicationAvailability.class).getIfUnique();

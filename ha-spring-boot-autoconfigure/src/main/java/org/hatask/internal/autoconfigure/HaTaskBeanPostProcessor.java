@@ -26,14 +26,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Adds the task interceptor to every bean that has tasks. The interceptor is the outermost advice, so a call is
- * dispatched first, and other advice such as a transaction starts on the executing node.
+ * Adds a {@link HaTaskInterceptor} to every bean with {@code @HaTask} methods, so that a call of such a method is
+ * dispatched to a node of the cluster. The interceptor is the outermost advice, so a call is dispatched first, and
+ * other advice such as a transaction starts on the executing node.
  */
 final class HaTaskBeanPostProcessor implements BeanPostProcessor {
 
     /**
-     * The beans that calls pass through. They are destroyed after all beans with tasks, and therefore after all
-     * callers of those beans.
+     * The beans that calls pass through. Each bean with tasks is registered as their dependent, so that Spring destroys
+     * them after that bean and its callers.
      */
     private static final List<String> ENGINE_BEAN_NAMES = List.of("haDispatcher", "haTasks");
 

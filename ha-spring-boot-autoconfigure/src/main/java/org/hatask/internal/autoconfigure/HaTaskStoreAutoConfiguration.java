@@ -26,9 +26,13 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** Configures the store for durable tasks, unless the application defines its own. */
+/**
+ * Configures the store for durable tasks, which are calls that are stored before execution, unless the application
+ * defines its own.
+ */
 @AutoConfiguration(
         after = HaCoordinationAutoConfiguration.class,
+        // Spring Boot 3 and 4 have these classes in different packages.
         afterName = {
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
@@ -105,7 +109,7 @@ public class HaTaskStoreAutoConfiguration {
     @ConditionalOnBean(JdbcCoordinationStore.class)
     static class DefaultJdbcTaskStoreConfiguration {
 
-        /** Is lazy, because an application without durable tasks needs no store. */
+        /** Creates the store lazily, because an application without durable tasks needs no store. */
         @Bean
         @Lazy
         @DependsOnDatabaseInitialization

@@ -14,6 +14,7 @@ import org.springframework.util.function.SingletonSupplier;
 /** Configures tracing if the application has an {@link ObservationRegistry}. */
 @AutoConfiguration(
         after = {HaAutoConfiguration.class, HaMetricsAutoConfiguration.class},
+        // Spring Boot 3 and 4 have these classes in different packages.
         afterName = {
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration",
             "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration"

@@ -46,7 +46,9 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
 
         private final String boot;
         private final String starter;
+        /** A class that only the matching starter brings. */
         private final String adapterClass;
+
         private final String cloudCommons;
         private final String cloud;
 
@@ -63,10 +65,10 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
         boolean verify =
                 event.getEnvironment().getProperty("spring.cloud.compatibility-verifier.enabled", Boolean.class, true);
-        ClassLoader classes = HaVersions.class.getClassLoader();
+        ClassLoader classLoader = HaVersions.class.getClassLoader();
         check(
                 SpringBootVersion.getVersion(),
-                adapterClass -> ClassUtils.isPresent(adapterClass, classes),
+                adapterClass -> ClassUtils.isPresent(adapterClass, classLoader),
                 verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null);
     }
 
@@ -78,9 +80,11 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
 
     /** Returns the version in the manifest of the jar with this class; null without the class, or in a merged jar. */
     static @Nullable String versionOf(String className) {
-        ClassLoader classes = HaVersions.class.getClassLoader();
-        return ClassUtils.isPresent(className, classes)
-                ? ClassUtils.resolveClassName(className, classes).getPackage().getImplementationVersion()
+        ClassLoader classLoader = HaVersions.class.getClassLoader();
+        return ClassUtils.isPresent(className, classLoader)
+                ? ClassUtils.resolveClassName(className, classLoader)
+                        .getPackage()
+                        .getImplementationVersion()
                 : null;
     }
 
@@ -122,8 +126,8 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     /** Thrown at startup for incompatible versions. */
     static final class IncompatibleVersionException extends HaException {
 
-        IncompatibleVersionException(String problem, String cure) {
-            super(problem, cure, null);
+        IncompatibleVersionException(String problem, String remedy) {
+            super(problem, remedy, null);
         }
     }
 }

@@ -4,13 +4,16 @@ import org.hatask.internal.link.LinkTransport;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Closes incoming links before the web server closes its connections, which would cut off responses in transit. The
- * node has already left the cluster at that point. Outgoing links stay open until the beans that call tasks are
- * destroyed.
+ * Closes incoming links, the WebSocket connections from other nodes, during a shutdown. This must happen before the web
+ * server closes its connections, which would cut off responses in transit. The node has already left the cluster at
+ * that point. Outgoing links stay open until the beans that call tasks are destroyed.
  */
 final class LinkClosing implements SmartLifecycle {
 
-    /** The phase of Spring Boot's graceful shutdown. The web server stops 1024 phases lower. */
+    /**
+     * The phase of Spring Boot's graceful shutdown. Higher phases stop first, and the web server stops 1024 phases
+     * lower.
+     */
     private static final int GRACEFUL_SHUTDOWN = SmartLifecycle.DEFAULT_PHASE - 1024;
 
     private final int phase;

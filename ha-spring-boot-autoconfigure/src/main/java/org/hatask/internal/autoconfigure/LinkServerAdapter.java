@@ -7,15 +7,13 @@ import org.springframework.web.context.WebApplicationContext;
 
 /**
  * Checks whether the application's web server can accept links, the WebSocket connections from other nodes, and
- * provides the base path of their address. The methods are called once the server is
- * running.
+ * provides the base path of their address. The methods are called once the server is running.
  */
 interface LinkServerAdapter {
 
     /**
      * Returns why the server cannot accept links and how to fix that, as a clause that follows "because" in the log
-     * message of {@link NodeIdentity}. Returns null if the
-     * server accepts links.
+     * message of {@link NodeIdentity}. Returns null if the server accepts links.
      */
     @Nullable
     String unsupportedReason(EmbeddedServer.RunningServer server);

@@ -11,9 +11,9 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
 
 /**
- * Supplies the TLS settings of outgoing links: {@code ha.link.ssl.bundle}, else the web server's settings, else the
- * JVM's defaults. The startup thread and the thread that reloads the bundle write the settings. Each new link reads
- * the latest value.
+ * Supplies the TLS settings of outgoing links, which are this node's connections to other nodes:
+ * {@code ha.link.ssl.bundle}, else the web server's settings, else the JVM's defaults. The startup thread and the
+ * thread that reloads the bundle write the settings. Each new link reads the latest value.
  */
 final class LinkTls implements Supplier<ClientTls> {
 
@@ -28,25 +28,25 @@ final class LinkTls implements Supplier<ClientTls> {
             return tls;
         }
         ServerTls server = ServerTls.of(environment);
-        String shared = server == null ? null : server.bundleName();
-        if (shared != null) {
-            tls.useBundle(shared, bundles, false);
+        String serverBundle = server == null ? null : server.bundleName();
+        if (serverBundle != null) {
+            tls.useBundle(serverBundle, bundles, false);
         } else if (server != null) {
             tls.currentSettings = client(server.bundle(bundles), false);
         }
         return tls;
     }
 
-    private void useBundle(String name, @Nullable SslBundles bundles, boolean required) {
+    private void useBundle(String name, @Nullable SslBundles bundles, boolean tlsRequired) {
         if (bundles == null) {
             throw new IllegalStateException("SSL bundle '" + name
                     + "' is configured, but the application has no SSL bundles. Do not exclude Spring Boot's "
                     + "SslAutoConfiguration.");
         }
-        currentSettings = client(bundles.getBundle(name), required);
+        currentSettings = client(bundles.getBundle(name), tlsRequired);
         bundles.addBundleUpdateHandler(name, reloaded -> {
             try {
-                currentSettings = client(reloaded, required);
+                currentSettings = client(reloaded, tlsRequired);
                 log.info("New links use the reloaded SSL bundle '{}'", name);
             } catch (RuntimeException e) {
                 log.error(
@@ -58,9 +58,10 @@ final class LinkTls implements Supplier<ClientTls> {
         });
     }
 
-    private static ClientTls client(SslBundle bundle, boolean required) {
+    private static ClientTls client(SslBundle bundle, boolean tlsRequired) {
         String[] protocols = bundle.getOptions().getEnabledProtocols();
-        return new ClientTls(bundle.createSslContext(), protocols == null ? List.of() : List.of(protocols), required);
+        return new ClientTls(
+                bundle.createSslContext(), protocols == null ? List.of() : List.of(protocols), tlsRequired);
     }
 
     @Override

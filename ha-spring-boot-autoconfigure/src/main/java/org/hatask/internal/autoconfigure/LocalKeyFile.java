@@ -12,7 +12,8 @@ import java.security.SecureRandom;
 import java.util.Base64;
 
 /**
- * A key file that the first process creates and all other processes of the same user read. Other users have no access.
+ * Holds a generated cluster key, so that nodes on one machine can authenticate each other without configuration. The
+ * first process creates the file, and all other processes of the same user read the file. Other users have no access.
  */
 final class LocalKeyFile {
 
@@ -41,7 +42,10 @@ final class LocalKeyFile {
         }
     }
 
-    /** Publishes the complete file atomically, without replacing an existing file. */
+    /**
+     * Publishes the complete file atomically, without replacing an existing file. A hard link does both, whereas an
+     * atomic move may replace the file.
+     */
     private static void link(Path file, Path temporary) throws IOException {
         try {
             Files.createLink(file, temporary);
@@ -56,7 +60,10 @@ final class LocalKeyFile {
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    /** Checks owner and permissions, because another user may have created the file in a shared directory. */
+    /**
+     * Checks owner and permissions, because another user may have created the file in a shared directory. The owner of
+     * the temporary file identifies the current user.
+     */
     private static void requirePrivate(Path file, Path temporary) throws IOException {
         if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
                 || !Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(temporary))) {

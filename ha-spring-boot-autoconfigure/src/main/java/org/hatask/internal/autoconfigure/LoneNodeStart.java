@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Delays the startup until a standalone node has become master, so that the application never sees a cluster without a
- * master. This bean depends on the node lifecycle and therefore starts after the node.
+ * Delays the startup until a standalone node ({@code ha.enabled=false}) has become master, so that the application
+ * never sees a cluster without a master. This bean depends on the node lifecycle and therefore starts after the node.
  */
 final class LoneNodeStart implements SmartLifecycle {
 
@@ -23,7 +23,9 @@ final class LoneNodeStart implements SmartLifecycle {
 
     private final ClusterState cluster;
     private final MasterRole role;
+    /** The single thread of the coordination store, which also runs the election. */
     private final Loop loop;
+
     private final CompletableFuture<Void> promoted = new CompletableFuture<>();
     private volatile boolean running;
 

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns once if a cluster of several nodes uses the memory task store, which the nodes cannot share. Runs on the event
- * thread.
+ * Warns once if a cluster of several nodes uses the memory task store, which the nodes cannot share. Runs on the single
+ * thread that publishes cluster events.
  */
 final class MemoryStoreWarning implements ClusterListener {
 

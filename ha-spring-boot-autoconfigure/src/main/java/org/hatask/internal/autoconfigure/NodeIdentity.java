@@ -23,8 +23,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /**
- * Determines the id, incarnation and address of this node. The port is available only after the web server has
- * started.
+ * Determines the id, incarnation and address of this node. The id stays the same after a restart, whereas the
+ * incarnation is a random value for each run. The port is available only after the web server has started, so the
+ * description of the node is first {@link #provisional} and later {@link #complete}.
  */
 final class NodeIdentity {
 
@@ -56,9 +57,9 @@ final class NodeIdentity {
         if (StringUtils.hasText(properties.host())) {
             return properties.host();
         }
-        InetAddress bound = environment.getProperty("server.address", InetAddress.class);
-        if (bound != null && !bound.isAnyLocalAddress()) {
-            return bound.getHostAddress();
+        InetAddress serverAddress = environment.getProperty("server.address", InetAddress.class);
+        if (serverAddress != null && !serverAddress.isAnyLocalAddress()) {
+            return serverAddress.getHostAddress();
         }
         if (allOnThisMachine) {
             return "127.0.0.1";
@@ -101,8 +102,8 @@ final class NodeIdentity {
     }
 
     /**
-     * Returns the description that other nodes see. A node that accepts no links is neither eligible as master nor
-     * accepts tasks.
+     * Returns the description that other nodes see. If the web server cannot accept links (connections from other
+     * nodes), the node cannot become master and accepts no tasks.
      */
     Node complete() {
         EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
@@ -169,8 +170,10 @@ final class NodeIdentity {
 
     /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */
     private @Nullable String zone() {
-        String own = properties.zone();
-        return own != null ? own : context.getEnvironment().getProperty("spring.cloud.loadbalancer.zone");
+        String configuredZone = properties.zone();
+        return configuredZone != null
+                ? configuredZone
+                : context.getEnvironment().getProperty("spring.cloud.loadbalancer.zone");
     }
 
     /** Returns the application's version, which Spring Boot reads from the jar's manifest by default. */

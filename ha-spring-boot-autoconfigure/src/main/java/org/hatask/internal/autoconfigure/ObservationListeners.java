@@ -10,12 +10,14 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Decides whether task observations are needed. The actuator creates meters from all observations, even without
- * tracing. Those meters are redundant and would make local calls several times slower.
+ * Decides whether tasks need Micrometer observations, which serve tracing. The actuator creates meters from all
+ * observations, even without tracing. HA Task has its own timers, so those meters are redundant and would make local
+ * calls several times slower.
  */
 final class ObservationListeners {
 
-    private static final String METERS = "io.micrometer.core.instrument.observation.MeterObservationHandler";
+    private static final String METER_HANDLER_CLASS =
+            "io.micrometer.core.instrument.observation.MeterObservationHandler";
     /** The names of the customizer interface in Spring Boot 3 and 4. */
     private static final List<String> CUSTOMIZERS = List.of(
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationRegistryCustomizer",
@@ -26,7 +28,7 @@ final class ObservationListeners {
     /** Returns the application's registry, or a no-op registry if observations would only create meters. */
     static ObservationRegistry registry(ConfigurableListableBeanFactory beans) {
         ClassLoader loader = beans.getBeanClassLoader();
-        boolean mayBeMetersOnly = ClassUtils.isPresent(METERS, loader) && !hasCustomizers(beans, loader);
+        boolean mayBeMetersOnly = ClassUtils.isPresent(METER_HANDLER_CLASS, loader) && !hasCustomizers(beans, loader);
         return mayBeMetersOnly && MeterHandlers.areTheOnlyHandlers(beans)
                 ? ObservationRegistry.NOOP
                 : beans.getBean(ObservationRegistry.class);
@@ -39,7 +41,7 @@ final class ObservationListeners {
                 .anyMatch(name -> beans.getBeanNamesForType(ClassUtils.resolveClassName(name, loader)).length > 0);
     }
 
-    /** Is loaded only if Micrometer's meter classes are on the class path. */
+    /** Inspects the handler beans. This class is loaded only if Micrometer's meter classes are on the class path. */
     private static final class MeterHandlers {
 
         static boolean areTheOnlyHandlers(ListableBeanFactory beans) {

@@ -15,8 +15,8 @@ import org.springframework.boot.context.event.ApplicationPreparedEvent;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Logs one warning if the application's build chose a ZooKeeper, Netty or Jackson that lacks security fixes. The starter cannot set
- * these versions, because the dependency management of the application overrides them.
+ * Logs one warning if the application's build chose a ZooKeeper, Netty or Jackson that lacks security fixes. The
+ * starter cannot set these versions, because the dependency management of the application overrides them.
  */
 final class OutdatedLibraries implements ApplicationListener<ApplicationPreparedEvent> {
 
@@ -47,6 +47,7 @@ final class OutdatedLibraries implements ApplicationListener<ApplicationPrepared
             outdated.add("ZooKeeper " + zooKeeper + " (import org.hatask:ha-bom before other BOMs, for 3.9.6)");
         }
         String netty = versionOf.apply(NETTY);
+        // Netty 4.1 and 4.2 are both maintained, and each has its own fixed release.
         String fixedNetty = isBefore(netty, "4.2.0") ? "4.1.141.Final" : "4.2.22.Final";
         if (isBefore(netty, fixedNetty)) {
             outdated.add("Netty " + netty + " (set netty.version to " + fixedNetty + ")");

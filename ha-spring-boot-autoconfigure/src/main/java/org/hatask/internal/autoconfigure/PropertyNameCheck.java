@@ -47,6 +47,9 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
         }
     }
 
+    /**
+     * Follows the name through the nested records of {@link HaProperties}. The check ends at a map or a plain value.
+     */
     private static void check(ConfigurationPropertyName property) {
         Class<?> type = HaProperties.class;
         for (int i = 1; i < property.getNumberOfElements() && type.isRecord(); i++) {
@@ -61,9 +64,9 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
     }
 
     private static String name(Parameter setting) {
-        Name other = setting.getAnnotation(Name.class);
-        return other != null
-                ? other.value()
+        Name nameAnnotation = setting.getAnnotation(Name.class);
+        return nameAnnotation != null
+                ? nameAnnotation.value()
                 : setting.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
     }
 

@@ -12,10 +12,10 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Sets the readiness of the application to "refusing traffic" until this node has joined, while the node is drained,
- * and while the node is a backup. Spring Boot
- * marks the application as ready after startup. This class revokes that state when necessary and restores the state
- * afterwards.
+ * Keeps web traffic away from a node that should not serve it. The readiness is "refusing traffic" until this node has
+ * joined the cluster, while the node is drained by an operator or rejected for conflicting task declarations, and while
+ * the node is a backup in the primary-backup topology. Spring Boot marks the application as ready after startup. This
+ * class revokes that state when necessary and restores the state afterwards.
  *
  * <p>The monitor of this object guards the fields and orders the published changes.
  */
@@ -24,10 +24,10 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
     private final BooleanSupplier roleAcceptsTraffic;
-    private boolean joined;
+    private boolean hasEverJoined;
     private boolean started;
     private boolean stopping;
-    private boolean ready = true;
+    private boolean publishedReady = true;
 
     /**
      * Creates the listener.
@@ -58,7 +58,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
 
     private synchronized void applicationStarted() {
         started = true;
-        ready = true;
+        publishedReady = true;
         update();
     }
 
@@ -70,16 +70,17 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */
     synchronized void update() {
         ClusterView view = cluster.view();
-        joined |= view.isJoined();
+        hasEverJoined |= view.isJoined();
+        // DRAINING means that the node is shutting down, and DRAINED that an operator has taken it out of service.
         stopping |= view.self().state() == NodeState.DRAINING;
-        boolean now = joined
+        boolean shouldBeReady = hasEverJoined
                 && !cluster.isRejected()
                 && view.self().state() != NodeState.DRAINED
                 && roleAcceptsTraffic.getAsBoolean();
-        if (started && !stopping && now != ready) {
-            ready = now;
+        if (started && !stopping && shouldBeReady != publishedReady) {
+            publishedReady = shouldBeReady;
             AvailabilityChangeEvent.publish(
-                    context, this, now ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
+                    context, this, shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
         }
     }
 }

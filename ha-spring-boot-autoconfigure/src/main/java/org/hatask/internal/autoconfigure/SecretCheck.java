@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Rejects keys that could be guessed: short keys, text, repetitions and sequences. Random bytes almost never look like
- * these.
+ * Rejects values of the cluster key ({@code ha.security.key}) that could be guessed: short keys, text, repetitions and
+ * sequences. Random bytes almost never look like these.
  */
 final class SecretCheck {
 
@@ -18,30 +18,31 @@ final class SecretCheck {
     private SecretCheck() {}
 
     /**
-     * Returns the problem as the end of a sentence, or empty if the key is acceptable. The text never contains the
-     * key.
+     * Returns why the key is rejected, such as "is blank", or empty if the key is acceptable. The caller puts the
+     * property name in front. The result never contains the key.
      */
     static Optional<String> problem(String key) {
         if (key.isBlank()) {
             return Optional.of("is blank");
         }
-        String text = key.strip();
+        String encodedKey = key.strip();
         byte[] bytes;
         try {
-            bytes = bytes(text);
+            bytes = bytes(encodedKey);
         } catch (IllegalArgumentException e) {
             return Optional.of("is not Base64");
         }
-        String plain = new String(bytes, StandardCharsets.ISO_8859_1).strip();
-        String digits = isHexadecimal(text) ? text : isHexadecimal(plain) ? plain : null;
-        int length = digits == null ? bytes.length : digits.length() / 2;
-        if (length < MIN_BYTES) {
-            return Optional.of("has " + length + " bytes, which is too short");
+        String decodedKey = new String(bytes, StandardCharsets.ISO_8859_1).strip();
+        // Two hexadecimal digits carry only one byte, so such a key is shorter than its decoded bytes suggest.
+        String hexDigits = isHexadecimal(encodedKey) ? encodedKey : isHexadecimal(decodedKey) ? decodedKey : null;
+        int keyLength = hexDigits == null ? bytes.length : hexDigits.length() / 2;
+        if (keyLength < MIN_BYTES) {
+            return Optional.of("has " + keyLength + " bytes, which is too short");
         }
-        if (isPattern(text) || isPattern(plain)) {
+        if (isPattern(encodedKey) || isPattern(decodedKey)) {
             return Optional.of("is a sample value or a pattern, which can be guessed");
         }
-        if (digits == null && (isPrintable(plain) || isWords(text))) {
+        if (hexDigits == null && (isPrintable(decodedKey) || isWords(encodedKey))) {
             return Optional.of("is text rather than random bytes in Base64, which can be guessed");
         }
         return Optional.empty();
@@ -57,8 +58,8 @@ final class SecretCheck {
     }
 
     /**
-     * Detects hexadecimal digits, which some tools generate. Such a key is valid Base64 by accident, or was encoded a
-     * second time.
+     * Detects hexadecimal digits, which some tools generate. The digits happen to be valid Base64, so users configure
+     * them either directly or after encoding them in Base64.
      */
     private static boolean isHexadecimal(String text) {
         return HEXADECIMAL.matcher(text).matches();
@@ -68,11 +69,12 @@ final class SecretCheck {
     private static boolean isPattern(String text) {
         int steps = text.length() - 1;
         for (int period = 1; period <= text.length() / 2; period++) {
-            int same = 0;
+            int repeatedSteps = 0;
             for (int i = period; i < steps; i++) {
-                same += step(text, i) == step(text, i - period) ? 1 : 0;
+                repeatedSteps += step(text, i) == step(text, i - period) ? 1 : 0;
             }
-            if (4 * same >= 3 * (steps - period)) {
+            // At least 75% of the differences equal the difference one period earlier.
+            if (4 * repeatedSteps >= 3 * (steps - period)) {
                 return true;
             }
         }
@@ -93,7 +95,8 @@ final class SecretCheck {
         if (Math.min(lowercase, uppercase) <= 2) {
             return true;
         }
-        // A 32-byte key ends with padding. Without padding, '+' and '/' may be word separators.
+        // A generated 32-byte key ends with '='. A value without that padding may be a typed phrase with '+' or '/'
+        // between the words, so these characters are ignored.
         String key = text.endsWith("=") ? text : text.replaceAll("[+/]", "");
         int indicators = 0;
         for (int i = 1; i < key.length(); i++) {
@@ -101,12 +104,13 @@ final class SecretCheck {
             indicators += "aeiouAEIOU".indexOf(key.charAt(i)) >= 0 ? 1 : 0;
             indicators += step(key, i - 1) == 1 ? 1 : 0;
         }
+        // Random Base64 has about half an indicator per character, and words have more than one.
         return indicators >= key.length();
     }
 
     /**
-     * Returns whether nearly all characters are printable ASCII, which tolerates a few accented letters. Only two in
-     * five random bytes are printable.
+     * Returns whether at least five in six characters are printable ASCII, which tolerates a few accented letters. Only
+     * two in five random bytes are printable.
      */
     private static boolean isPrintable(String text) {
         long printable = text.chars()

@@ -11,8 +11,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The TLS settings of the application's web server. Spring Boot 4 provides the {@code Ssl} type only to web
- * applications, and Spring inspects the methods of every bean. This record therefore keeps the type out of all bean
- * classes.
+ * applications, and Spring inspects the methods of every bean. A bean method with that type would fail in other
+ * applications, so this record keeps the type out of all bean classes.
  */
 record ServerTls(Ssl settings) {
 
@@ -24,8 +24,8 @@ record ServerTls(Ssl settings) {
         if (!SSL_CLASS_PRESENT) {
             return null;
         }
-        Ssl own = Binder.get(environment).bind("server.ssl", Ssl.class).orElse(null);
-        return own != null && Ssl.isEnabled(own) ? new ServerTls(own) : null;
+        Ssl ssl = Binder.get(environment).bind("server.ssl", Ssl.class).orElse(null);
+        return ssl != null && Ssl.isEnabled(ssl) ? new ServerTls(ssl) : null;
     }
 
     /** Returns the name of the server's SSL bundle, or null if the server is configured without a bundle. */

@@ -32,7 +32,9 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.Environment;
 
 /**
- * Gives the close of the application context one deadline, so that the timeouts of its steps do not add up. With default settings:
+ * Gives the close of the application context one deadline, so that the timeouts of its steps do not add up. The first
+ * period is the <em>drain</em>, in which running tasks may finish. With default settings, the times from the start of
+ * the close are:
  *
  * <ul>
  *   <li>20s: running tasks are interrupted. The node then releases them and leaves the cluster.
@@ -41,7 +43,8 @@ import org.springframework.core.env.Environment;
  *   <li>25s: Spring stops waiting for the engine's beans to close, which takes long only if a store is unreachable.
  * </ul>
  *
- * <p>If the application sets {@value #PROPERTY}, that time replaces the 20s, and each of Spring's phases keeps its full timeout.
+ * <p>If the application sets {@value #PROPERTY}, that time replaces the 20s, and each of Spring's phases keeps its full
+ * timeout.
  */
 final class ShutdownDeadline
         implements ApplicationListener<ContextClosedEvent>,
@@ -53,9 +56,9 @@ final class ShutdownDeadline
 
     private static final String PROPERTY = "spring.lifecycle.timeout-per-shutdown-phase";
     private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(20);
-    private static final Duration CALLS_END = Duration.ofSeconds(3);
-    private static final Duration PHASES_END = Duration.ofSeconds(4);
-    private static final Duration BEANS_END = Duration.ofSeconds(5);
+    private static final Duration CALLS_LIMIT_AFTER_DRAIN = Duration.ofSeconds(3);
+    private static final Duration PHASES_LIMIT_AFTER_DRAIN = Duration.ofSeconds(4);
+    private static final Duration BEANS_LIMIT_AFTER_DRAIN = Duration.ofSeconds(5);
 
     /** The time that a step gets even after its deadline. */
     private static final long SHORTEST_WAIT_MILLIS = 200;
@@ -82,7 +85,7 @@ final class ShutdownDeadline
         this.context = context;
     }
 
-    /** Returns how long running tasks may take to finish before a shutdown or a hand-over. */
+    /** Returns how long running tasks may take to finish before a shutdown or a planned change of master. */
     static Duration drainTimeout(Environment environment) {
         return Binder.get(environment).bind(PROPERTY, Duration.class).orElse(DEFAULT_DRAIN);
     }
@@ -97,13 +100,13 @@ final class ShutdownDeadline
         Environment environment = context.getEnvironment();
         drainEnd = System.nanoTime() + drainTimeout(environment).toNanos();
         if (!Binder.get(environment).bind(PROPERTY, Duration.class).isBound()) {
-            List<AutoCloseable> calls = List.of(
+            List<AutoCloseable> partsWithPendingCalls = List.of(
                     context.getBean(Dispatcher.class),
                     context.getBean(TaskExecutor.class),
                     context.getBean(TaskManager.class)::failResultWaits,
                     context.getBean(LinkTransport.class));
-            Object phases = context.getBean(AbstractApplicationContext.LIFECYCLE_PROCESSOR_BEAN_NAME);
-            EngineThreads.create("ha-shutdown", () -> limitPhases(phases, calls))
+            Object lifecycleProcessor = context.getBean(AbstractApplicationContext.LIFECYCLE_PROCESSOR_BEAN_NAME);
+            EngineThreads.create("ha-shutdown", () -> limitPhases(lifecycleProcessor, partsWithPendingCalls))
                     .start();
         }
     }
@@ -111,20 +114,21 @@ final class ShutdownDeadline
     /**
      * Keeps Spring's phase timeout equal to the remaining time. Spring reads the timeout at the start of each phase.
      */
-    private void limitPhases(Object phases, List<AutoCloseable> calls) {
+    private void limitPhases(Object lifecycleProcessor, List<AutoCloseable> partsWithPendingCalls) {
         boolean callsEnded = false;
         try {
             do {
-                if (phases instanceof DefaultLifecycleProcessor processor) {
-                    processor.setTimeoutPerShutdownPhase(Math.max(SHORTEST_WAIT_MILLIS, millisUntil(PHASES_END)));
+                if (lifecycleProcessor instanceof DefaultLifecycleProcessor processor) {
+                    processor.setTimeoutPerShutdownPhase(
+                            Math.max(SHORTEST_WAIT_MILLIS, millisUntil(PHASES_LIMIT_AFTER_DRAIN)));
                 }
-                if (!callsEnded && millisUntil(CALLS_END) <= 0) {
+                if (!callsEnded && millisUntil(CALLS_LIMIT_AFTER_DRAIN) <= 0) {
                     callsEnded = true;
                     log.warn(
                             "The shutdown deadline has passed. Failing the task calls that this node still waits for."
                                     + " If they need more time, set {}",
                             PROPERTY);
-                    calls.forEach(part -> startClosing(part, "a part of the engine"));
+                    partsWithPendingCalls.forEach(part -> startClosing(part, "a part of the engine"));
                 }
             } while (!phasesEnded.await(50, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
@@ -142,7 +146,10 @@ final class ShutdownDeadline
                 && SLOW_TO_CLOSE.stream().anyMatch(slow -> slow.isAssignableFrom(type));
     }
 
-    /** Takes over the call of {@code close()} from Spring, except for the application's own beans. */
+    /**
+     * Takes over the call of {@code close()} from Spring, which would wait without a limit. Only the beans of HA Task,
+     * whose names start with "ha", are affected.
+     */
     @Override
     public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {
         if (name.startsWith("ha") && isSlowToClose(type)) {
@@ -158,13 +165,14 @@ final class ShutdownDeadline
 
     @Override
     public void postProcessBeforeDestruction(Object bean, String name) {
+        // Spring destroys beans only after all lifecycle phases have stopped.
         phasesEnded.countDown();
         if (!managedBeanNames.contains(name)) {
             return;
         }
         Thread closing = startClosing((AutoCloseable) bean, "bean " + name);
         try {
-            closing.join(Math.max(SHORTEST_WAIT_MILLIS, millisUntil(BEANS_END)));
+            closing.join(Math.max(SHORTEST_WAIT_MILLIS, millisUntil(BEANS_LIMIT_AFTER_DRAIN)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -14,12 +14,13 @@ import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.util.ClassUtils;
 
 /**
- * Registers reflection hints for task methods, which are invoked by reflection, and for their parameter and result
- * types, which are serialized. Spring uses this class only during ahead-of-time processing.
+ * Registers the reflection hints that a GraalVM native image needs for task methods, which are invoked by reflection,
+ * and for their parameter and result types, which are serialized. Spring uses this class only during ahead-of-time
+ * processing.
  */
 final class TaskHints implements BeanRegistrationAotProcessor {
 
-    private final BindingReflectionHintsRegistrar json = new BindingReflectionHintsRegistrar();
+    private final BindingReflectionHintsRegistrar bindingHints = new BindingReflectionHintsRegistrar();
 
     @Override
     public @Nullable BeanRegistrationAotContribution processAheadOfTime(RegisteredBean bean) {
@@ -40,8 +41,8 @@ final class TaskHints implements BeanRegistrationAotProcessor {
             ReflectionHints hints = generation.getRuntimeHints().reflection();
             for (Method task : tasks) {
                 hints.registerMethod(task, ExecutableMode.INVOKE);
-                json.registerReflectionHints(hints, task.getGenericParameterTypes());
-                json.registerReflectionHints(hints, task.getGenericReturnType());
+                bindingHints.registerReflectionHints(hints, task.getGenericParameterTypes());
+                bindingHints.registerReflectionHints(hints, task.getGenericReturnType());
             }
         }
     }

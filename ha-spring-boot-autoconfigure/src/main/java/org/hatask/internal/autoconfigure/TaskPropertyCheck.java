@@ -43,20 +43,22 @@ final class TaskPropertyCheck {
     }
 
     private static void check(ConfigurationPropertyName property, Collection<String> tasks) {
-        int last = property.getNumberOfElements();
-        if (last > TASK_NAME_INDEX + 1 && ATTRIBUTES.contains(property.getElement(TASK_NAME_INDEX + 1, Form.UNIFORM))) {
+        int elementCount = property.getNumberOfElements();
+        if (elementCount > TASK_NAME_INDEX + 1
+                && ATTRIBUTES.contains(property.getElement(TASK_NAME_INDEX + 1, Form.UNIFORM))) {
             return;
         }
-        // Without brackets, each dot in the task name starts a new element.
+        // The property is invalid, and the rest only selects the message. A common cause is a task name with dots:
+        // without brackets, each dot starts a new element.
         StringBuilder name = new StringBuilder(property.getElement(TASK_NAME_INDEX, Form.UNIFORM));
-        for (int i = TASK_NAME_INDEX + 1; i < last; i++) {
+        for (int i = TASK_NAME_INDEX + 1; i < elementCount; i++) {
             name.append('.').append(property.getElement(i, Form.UNIFORM));
             for (String task : tasks) {
                 if (uniform(task).contentEquals(name)) {
                     throw new InvalidTaskException(
                             "The property " + property + " has no effect: the name of task '" + task + "' has dots.",
                             "Write the name in brackets: ha.tasks.\"[" + task + "]\"."
-                                    + (i + 1 < last ? property.subName(i + 1) : "…"));
+                                    + (i + 1 < elementCount ? property.subName(i + 1) : "…"));
                 }
             }
         }

@@ -27,8 +27,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Collects the tasks of all beans after the singletons are created, and fails the startup for an invalid task. Lazy
- * and prototype beans are inspected by class, without being instantiated.
+ * Collects the tasks ({@code @HaTask} methods) of all beans in the {@link TaskRegistry} after the singletons are
+ * created, and fails the startup for an invalid task. Lazy and prototype beans are inspected by class, without being
+ * instantiated.
  */
 final class TaskRegistrar implements SmartInitializingSingleton {
 
@@ -84,6 +85,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     public void afterSingletonsInstantiated() {
         Map<String, TaskDefinition> byName = new LinkedHashMap<>();
         for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
+            // The tasks of a scoped bean are registered under the name of its proxy.
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
             if (type != null && processor.hasTasks(type)) {
                 requireSharedScope(beanName, type);

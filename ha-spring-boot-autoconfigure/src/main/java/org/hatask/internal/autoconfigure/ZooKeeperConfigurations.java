@@ -23,22 +23,23 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * The beans that need {@code ha-zookeeper}. An application may exclude that module, so no other configuration may use its classes.
+ * The beans that need the module {@code ha-zookeeper}, and the startup failures if ZooKeeper is selected without that
+ * module. An application may exclude that module, so no other configuration may use its classes.
  */
 final class ZooKeeperConfigurations {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperConfigurations.class);
 
-    private static final String STORE = "org.hatask.internal.zookeeper.ZooKeeperStore";
+    private static final String STORE_CLASS = "org.hatask.internal.zookeeper.ZooKeeperStore";
 
     private ZooKeeperConfigurations() {}
 
     static boolean isModulePresent() {
-        return ClassUtils.isPresent(STORE, ZooKeeperConfigurations.class.getClassLoader());
+        return ClassUtils.isPresent(STORE_CLASS, ZooKeeperConfigurations.class.getClassLoader());
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = STORE)
+    @ConditionalOnClass(name = STORE_CLASS)
     @ConditionalOnMissingBean(MemoryServer.class)
     @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
     static class ForCoordination {
@@ -97,28 +98,28 @@ final class ZooKeeperConfigurations {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = STORE)
-    @ConditionalOnBean(type = STORE)
+    @ConditionalOnClass(name = STORE_CLASS)
+    @ConditionalOnBean(type = STORE_CLASS)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper", matchIfMissing = true)
     static class ForTasks {
 
         /** Lazy, because an application without durable tasks needs no store. */
         @Bean
         @Lazy
-        TaskStore haTaskStore(ZooKeeperStore clients, ClusterKeys keys) {
-            return new ZooKeeperTaskStore(clients.access(), keys.all());
+        TaskStore haTaskStore(ZooKeeperStore coordinationStore, ClusterKeys keys) {
+            return new ZooKeeperTaskStore(coordinationStore.access(), keys.all());
         }
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnMissingClass(STORE)
+    @ConditionalOnMissingClass(STORE_CLASS)
     @ConditionalOnMissingBean(MemoryServer.class)
     @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
     static class MissingForCoordination {
 
         /**
-         * Is declared as a post-processor, so that this failure precedes any unsatisfied dependency on the missing
-         * store.
+         * Fails the startup. The return type is a post-processor, which Spring creates first, so that this failure
+         * precedes any unsatisfied dependency on the missing store.
          */
         @Bean
         static BeanFactoryPostProcessor haCoordinationModuleCheck() {
@@ -131,7 +132,7 @@ final class ZooKeeperConfigurations {
      * coordination.
      */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnMissingClass(STORE)
+    @ConditionalOnMissingClass(STORE_CLASS)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper")
     static class MissingForTasks {
 

@@ -12,7 +12,8 @@ import org.hatask.internal.actuator.HaReport.TaskOnNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Aggregates the statistics of all nodes by node, by task and in total.
+ * Aggregates the statistics of all nodes by node, by task and in total. Each node counts only its own calls and
+ * executions, so a report combines the values that {@link StatisticsPoller} collects.
  *
  * @param nodes the statistics of the nodes that have responded recently, by node id
  */
@@ -26,8 +27,8 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
 
     /** Returns the totals of one node, or null if the node has not responded. */
     HaReport.@Nullable CallTotals totalsOf(String node) {
-        NodeStatistics known = nodes.get(node);
-        return known == null ? null : totals(List.of(known));
+        NodeStatistics statistics = nodes.get(node);
+        return statistics == null ? null : totals(List.of(statistics));
     }
 
     private static HaReport.CallTotals totals(Collection<NodeStatistics> selected) {
@@ -89,10 +90,10 @@ record ClusterStatistics(Map<String, NodeStatistics> nodes) {
                 .filter(part -> millis.apply(part) != null)
                 .sorted(Comparator.comparingDouble(part -> Objects.requireNonNull(millis.apply(part))))
                 .toList();
-        double left = sorted.stream().mapToLong(weight).sum() * (percent / 100.0);
+        double remainingWeight = sorted.stream().mapToLong(weight).sum() * (percent / 100.0);
         for (TaskOnNode part : sorted) {
-            left -= weight.applyAsLong(part);
-            if (left <= 0) {
+            remainingWeight -= weight.applyAsLong(part);
+            if (remainingWeight <= 0) {
                 return millis.apply(part);
             }
         }

@@ -7,9 +7,10 @@ import java.util.Map;
 import org.hatask.internal.actuator.HaReport.Concern;
 
 /**
- * Adds a start time to each concern (a condition that an operator should know about) that has none. The start time is
- * when this node first saw the concern. That time is accurate to a few
- * seconds, because {@link OutageLog} evaluates the status periodically. The monitor of this object guards the state.
+ * Adds a start time to each concern (a condition that an operator should know about) that has none. Every evaluation of
+ * the status creates the concerns anew, so this class stores when this node first saw each one. That time is accurate
+ * to a few seconds, because {@link OutageLog} evaluates the status periodically. The monitor of this object guards the
+ * state.
  */
 final class ConcernTimestamps {
 
@@ -21,7 +22,7 @@ final class ConcernTimestamps {
      * @param concerns all current concerns
      */
     synchronized List<Concern> addStartTimes(List<Concern> concerns, Instant now) {
-        Map<String, Instant> before = firstSeenTimes;
+        Map<String, Instant> previousTimes = firstSeenTimes;
         firstSeenTimes = new HashMap<>();
         return concerns.stream()
                 .map(concern -> {
@@ -29,8 +30,10 @@ final class ConcernTimestamps {
                         return concern;
                     }
                     // Ignore numbers, because a concern stays the same when a count in its text changes.
-                    String key = concern.node() + " " + concern.text().replaceAll("\\d+", "");
-                    Instant since = firstSeenTimes.computeIfAbsent(key, any -> before.getOrDefault(key, now));
+                    String concernIdentity =
+                            concern.node() + " " + concern.text().replaceAll("\\d+", "");
+                    Instant since = firstSeenTimes.computeIfAbsent(
+                            concernIdentity, any -> previousTimes.getOrDefault(concernIdentity, now));
                     return new Concern(
                             concern.severity(),
                             concern.node(),

@@ -36,8 +36,12 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * Implements the endpoint's sections {@code durable} and {@code schedules}: queries and operator commands. Responses
- * never contain the arguments or results of tasks. Thread-safe.
+ * Implements the sections {@code durable} and {@code schedules} of {@link HaEndpoint}: queries and operator commands. A
+ * durable task is a stored call of a task method. In the parameters, {@code task} is the name of that method's task,
+ * {@code id} selects one stored call or one schedule, and {@code by} is the operator's name.
+ *
+ * <p>A failure is <em>unresolved</em> until a later run succeeds or an operator dismisses the failure. Responses never
+ * contain the arguments or results of tasks. Thread-safe.
  */
 public final class DurableTaskOperations {
 
@@ -55,7 +59,10 @@ public final class DurableTaskOperations {
     private final TaskManager manager;
     private final TaskCountsCache counts;
 
-    /** Separate from the queue for reads, so that polling clients cannot lock out a command. */
+    /**
+     * Runs the commands for all tasks of a name, one at a time. Each command is queued with a new object as its key, so
+     * no two commands share a result. Reads have their own queue, so that polling clients cannot lock out a command.
+     */
     private final RequestQueue bulkCommands = new RequestQueue();
 
     public DurableTaskOperations(TaskManager manager) {
@@ -73,8 +80,10 @@ public final class DurableTaskOperations {
      * @param paused the names of paused tasks
      * @param unrunnable waiting tasks that no member of the cluster can execute
      * @param failures the unresolved failures, by task name
-     * @param unreadable the number of quarantined records
-     * @param superseded the number of results that this node dropped because its claim was no longer valid
+     * @param unreadable the number of corrupt records that were quarantined, which means marked so that they block
+     *     no other task
+     * @param superseded the number of results that this node dropped because the task was reassigned or already
+     *     finished
      * @param tasks the page
      * @param next the value of {@code after} for the next page; null on the last page
      */
@@ -163,16 +172,16 @@ public final class DurableTaskOperations {
         }
         return read(query, () -> {
             List<TaskRecord> page = manager.list(query);
-            TaskCounts now = counts.get();
+            TaskCounts taskCounts = counts.get();
             return new DurableOverview(
-                    now.byState(),
-                    now.byTask(),
+                    taskCounts.byState(),
+                    taskCounts.byTask(),
                     TaskCounts.CAP,
-                    now.oldestDue(),
+                    taskCounts.oldestDue(),
                     manager.paused(),
                     manager.unrunnable(),
                     manager.failures(),
-                    now.unreadable(),
+                    taskCounts.unreadable(),
                     manager.supersededOutcomes(),
                     page.stream().map(DurableTaskOperations::toInfo).toList(),
                     page.size() < query.atMost()
@@ -211,7 +220,7 @@ public final class DurableTaskOperations {
      */
     WebEndpointResponse<Object> command(
             String by, @Nullable String action, @Nullable String id, @Nullable String task, @Nullable String state) {
-        // A scheduled run can fail on a node that has no task store.
+        // Handled before the check for a running manager, because a scheduled run can also fail without a task store.
         if ("dismiss".equalsIgnoreCase(action) && id == null && state == null && task != null && !task.isBlank()) {
             return response(mapStoreErrors(() -> bulkCommands.run(new Object(), () -> dismissAll(by, task.strip()))));
         }
@@ -220,7 +229,7 @@ public final class DurableTaskOperations {
         }
         String verb = action == null ? "" : action.toLowerCase(Locale.ROOT);
         return switch (verb) {
-            case "cancel", "retry" -> change(by, verb, id, task, state);
+            case "cancel", "retry" -> cancelOrRetry(by, verb, id, task, state);
             case "dismiss" ->
                 id == null || id.isBlank() || task != null || state != null
                         ? errorResponse(
@@ -277,6 +286,8 @@ public final class DurableTaskOperations {
         if (task == null || task.isBlank()) {
             return errorResponse(400, "'task' must be the name of the scheduled task.");
         }
+        // The empty id selects the schedule that @Scheduled declares. Pause, resume and dismiss then apply to the whole
+        // task.
         String schedule = id == null ? "" : id;
         return switch (verb) {
             case "pause", "resume" ->
@@ -360,10 +371,10 @@ public final class DurableTaskOperations {
                 .orElseGet(() -> errorResponse(404, "There is no such schedule."))));
     }
 
-    private WebEndpointResponse<Object> change(
+    private WebEndpointResponse<Object> cancelOrRetry(
             String by, String verb, @Nullable String id, @Nullable String task, @Nullable String state) {
         if (id != null && task == null && state == null && !id.isBlank()) {
-            return response(mapStoreErrors(() -> change(by, verb, id.strip())));
+            return response(mapStoreErrors(() -> cancelOrRetryOne(by, verb, id.strip())));
         }
         // An empty id is a mistake and must not select all tasks of the name.
         if (id != null || task == null || task.isBlank()) {
@@ -383,10 +394,10 @@ public final class DurableTaskOperations {
             return errorResponse(400, "'state' must be one or more of " + allowed + " to " + verb + ".");
         }
         return response(mapStoreErrors(() -> bulkCommands.run(
-                new Object(), () -> changeAll(by, verb, task.strip(), states.isEmpty() ? allowed : states))));
+                new Object(), () -> cancelOrRetryAll(by, verb, task.strip(), states.isEmpty() ? allowed : states))));
     }
 
-    private Object changeAll(String by, String verb, String task, Set<TaskState> states) {
+    private Object cancelOrRetryAll(String by, String verb, String task, Set<TaskState> states) {
         TaskManager.BulkResult result = verb.equals("cancel")
                 ? manager.cancelAll(task, states, MAX_TASKS_PER_COMMAND)
                 : manager.retryAll(task, states, MAX_TASKS_PER_COMMAND);
@@ -405,7 +416,7 @@ public final class DurableTaskOperations {
                 result.more());
     }
 
-    private Object change(String by, String verb, String id) {
+    private Object cancelOrRetryOne(String by, String verb, String id) {
         Optional<TaskRecord> before = manager.find(id);
         if (before.isEmpty()) {
             return errorResponse(404, "There is no task with this id.");
@@ -420,13 +431,13 @@ public final class DurableTaskOperations {
                                     ? "a finished task cannot be cancelled."
                                     : "only a FAILED or PARKED task can be retried."));
         }
-        TaskRecord now = changed.get();
-        log.info("Durable task {}: {} requested by {}", now, verb, sanitize(by));
+        TaskRecord changedTask = changed.get();
+        log.info("Durable task {}: {} requested by {}", changedTask, verb, sanitize(by));
         return new CommandResponse(
-                now.cancelRequested()
-                        ? "The attempt on node " + now.view().node() + " was asked to stop."
-                        : "The task is now " + now.state() + ".",
-                toInfo(now));
+                changedTask.cancelRequested()
+                        ? "The attempt on node " + changedTask.view().node() + " was asked to stop."
+                        : "The task is now " + changedTask.state() + ".",
+                toInfo(changedTask));
     }
 
     private Object dismiss(String by, String id) {
@@ -503,12 +514,12 @@ public final class DurableTaskOperations {
     }
 
     /**
-     * Queues a read, so that only one request of this node reads the store at a time. Requests with equal keys may
-     * share the result.
+     * Queues a read, so that only one request of this node reads the store at a time. Waiting requests with an equal
+     * {@code requestKey} may share the result.
      */
-    private @Nullable Object read(Object key, Supplier<? extends @Nullable Object> query) {
+    private @Nullable Object read(Object requestKey, Supplier<? extends @Nullable Object> query) {
         return mapStoreErrors(() -> manager.operatorReads()
-                .run(key, () -> Optional.<Object>ofNullable(query.get()))
+                .run(requestKey, () -> Optional.<Object>ofNullable(query.get()))
                 .orElse(null));
     }
 

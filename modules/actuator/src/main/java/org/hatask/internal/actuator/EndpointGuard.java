@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the endpoint in addition to the application's security rules, which may not exist. With DNS rebinding, a
- * malicious web page can make a browser send requests to a node under the attacker's host name. The guard therefore
- * rejects unauthenticated commands for unknown host names. Immutable.
+ * Protects {@link HaEndpoint} in addition to the application's security rules, which may not exist. With DNS rebinding,
+ * a malicious web page can make a browser send requests to a node under the attacker's host name. The guard therefore
+ * rejects unauthenticated commands for unknown host names. If the endpoint is exposed only by the defaults for
+ * development, the guard also hides the endpoint from remote clients. Immutable.
  */
 public final class EndpointGuard {
 
@@ -59,8 +60,9 @@ public final class EndpointGuard {
      *
      * @param write whether the request can change state
      * @param loggedIn whether the application has authenticated the caller
-     * @param receivedAt the local address of the connection; null if the address is unknown or a proxy may be
-     *     undetectable. Unlike the remote address, this address cannot be changed by proxy headers
+     * @param receivedAt the local address of the connection; null if the address is unknown, or if the request may
+     *     have come through a proxy whose headers are not visible. Unlike the remote address, this address cannot be
+     *     changed by proxy headers
      * @param host the {@code Host} header, with or without a port
      * @param headers the names of all headers
      */
@@ -72,18 +74,21 @@ public final class EndpointGuard {
             Stream<String> headers) {}
 
     public AccessDecision decide(EndpointRequest request) {
-        String host = name(request.host());
+        String host = hostWithoutPort(request.host());
         if (loopbackOnly
                 && !(LOOPBACK_HOST.matcher(host).matches()
                         && isLoopback(request.receivedAt())
                         && isDirect(request.headers()))) {
             return AccessDecision.NOT_FOUND;
         }
-        boolean known = names.contains(host) || ADDRESS.matcher(host).matches();
-        return known || request.loggedIn() || !request.write() ? AccessDecision.ALLOW : AccessDecision.FORBIDDEN;
+        // DNS rebinding needs a host name, so an IP address is safe.
+        boolean isTrustedHost = names.contains(host) || ADDRESS.matcher(host).matches();
+        return isTrustedHost || request.loggedIn() || !request.write()
+                ? AccessDecision.ALLOW
+                : AccessDecision.FORBIDDEN;
     }
 
-    private static String name(@Nullable String host) {
+    private static String hostWithoutPort(@Nullable String host) {
         return host == null ? "" : host.toLowerCase(Locale.ROOT).replaceFirst(":\\d*$", "");
     }
 

@@ -18,16 +18,17 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the masters of groups in one cluster view. A partition whose master is no longer a member counts as
- * masterless.
+ * Builds the part of {@link HaReport} that describes groups, from one snapshot of the cluster. A group is a mastership
+ * separate from that of the cluster. A group is divided into partitions, each of which has its own master. A partition
+ * whose master is no longer a member counts as masterless.
  */
 final class GroupReporter {
 
     private static final int MAX_LISTED_GROUPS = 5;
 
     private final ClusterView view;
-    private final Map<String, Instant> departureTimes;
-    private final Map<String, String> memberIds;
+    private final Map<String, Instant> departureTimesByIncarnation;
+    private final Map<String, String> memberIdsByIncarnation;
 
     /**
      * Creates the reporter.
@@ -36,10 +37,11 @@ final class GroupReporter {
      */
     GroupReporter(ClusterView view, List<HaReport.DepartureInfo> departed) {
         this.view = view;
-        this.departureTimes = departed.stream()
+        this.departureTimesByIncarnation = departed.stream()
                 .collect(
                         Collectors.toMap(HaReport.DepartureInfo::incarnation, HaReport.DepartureInfo::at, (a, b) -> a));
-        this.memberIds = view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
+        this.memberIdsByIncarnation =
+                view.members().stream().collect(Collectors.toMap(Node::incarnation, Node::id, (a, b) -> a));
     }
 
     /** Formats group names with their partition counts for a message, such as {@code accounts (3), imports}. */
@@ -86,14 +88,19 @@ final class GroupReporter {
 
     private @Nullable String master(PartitionState state) {
         Leader master = state.master();
-        return master == null ? null : memberIds.get(master.incarnation());
+        return master == null ? null : memberIdsByIncarnation.get(master.incarnation());
     }
 
+    /**
+     * Returns when the partition lost its master. If this node did not see the master leave, the start time of this
+     * node is used.
+     */
     private Instant masterlessSince(PartitionState state) {
         Leader former = state.master();
         return former == null
                 ? change(state.epoch()).at()
-                : departureTimes.getOrDefault(former.incarnation(), view.self().startedAt());
+                : departureTimesByIncarnation.getOrDefault(
+                        former.incarnation(), view.self().startedAt());
     }
 
     private HaReport.GroupMaster master(String id, List<PartitionState> states) {

@@ -19,6 +19,9 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 /**
  * The actuator endpoint {@code /actuator/ha}, which reports masters, members and tasks, and accepts operator commands.
  * The endpoint is read-only unless {@code management.endpoint.ha.access=unrestricted}.
+ *
+ * <p>A <em>section</em> is the first path segment below the endpoint, such as {@code members}. {@link HaReport}
+ * describes the response and defines its terms.
  */
 @Endpoint(id = "ha", defaultAccess = Access.READ_ONLY)
 public class HaEndpoint {
@@ -88,22 +91,26 @@ public class HaEndpoint {
         };
     }
 
-    /** Responds with 503 exactly while this node cannot call MASTER tasks, for use by monitoring probes. */
+    /**
+     * Responds with 503 while this node cannot call MASTER tasks and with 200 otherwise, so that a monitoring tool
+     * needs only the HTTP status.
+     */
     private static WebEndpointResponse<HaReport.ClusterStatus> status(HaReport.ClusterStatus status) {
         return new WebEndpointResponse<>(
                 status, Boolean.TRUE.equals(status.canRun().get(HaReport.TaskCategory.MASTER)) ? 200 : 503);
     }
 
     /**
-     * Executes an operator command and waits for the result, at most for {@code ha.election.wait}. The status is 200
-     * if the command is done, 202 if still in progress, 409 if refused without a change, 500 if failed and rolled
-     * back, and 400 for an invalid request.
+     * Executes an operator command and waits for the result, at most for {@code ha.election.wait}. The status is 200 if
+     * the command is done, 202 if still in progress, 409 if refused without a change, 500 if failed and rolled back,
+     * and 400 for an invalid request.
      *
      * @param action {@code promote}, {@code demote}, {@code drain} or {@code resume}
      * @param node the id of the target node
-     * @param group restricts the command to a group, such as {@code imports}, or to a partition, such as {@code
-     *     accounts/17}
-     * @param epoch the expected epoch; the command is refused in any other epoch. Null accepts every epoch
+     * @param group restricts the command to a group, such as {@code imports}, or to a partition, such as
+     *     {@code accounts/17}
+     * @param epoch the epoch that the operator has last seen. The command is refused in any other epoch, which
+     *     means after a change of master. Null accepts every epoch
      * @param why the operator's reason, for the history
      */
     @WriteOperation

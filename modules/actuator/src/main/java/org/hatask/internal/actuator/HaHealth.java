@@ -13,9 +13,10 @@ import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the health indicator {@code ha}. The status is OUT_OF_SERVICE until this node has joined, and DOWN after a
- * permanent engine failure. A coordination outage appears only in the details, because ANY tasks continue with the
- * last known members.
+ * Computes the health indicator {@code ha}. The status is OUT_OF_SERVICE while this node is not a member of the
+ * cluster, and DOWN after a part of HA Task has failed permanently (see {@link Supervisor}). An outage of the
+ * coordination store, which holds the members and the master, appears only in the details, because tasks with the role
+ * ANY continue with the last known members.
  */
 public final class HaHealth {
 
@@ -80,9 +81,9 @@ public final class HaHealth {
         if (detailed && status.problem() != null) {
             details.put("problem", status.problem());
         }
-        StandbyStatus beans = standby.get();
-        if (detailed && beans != null) {
-            details.put("standby", beans);
+        StandbyStatus standbyStatus = standby.get();
+        if (detailed && standbyStatus != null) {
+            details.put("standby", standbyStatus);
         }
         return new HealthResult(failure != null ? "DOWN" : view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
     }

@@ -6,8 +6,9 @@ import org.hatask.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link HaReport} that is shown when the application has not exposed the endpoint: roles, members and
- * health. Treat this data as public. Values are copied one by one, so that a field added to the report stays private.
+ * The part of {@link HaReport} that is shown when the endpoint is exposed only by the defaults for development, and not
+ * by a setting of the application: roles, members and health. The application may not protect the endpoint in that
+ * case, so treat this data as public. Values are copied one by one, so that a field added to the report stays private.
  * Do not add free text here.
  *
  * @param master null while there is no master

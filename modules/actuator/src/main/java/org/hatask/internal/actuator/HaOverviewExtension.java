@@ -5,7 +5,10 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.WebOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
-/** Replaces the full report with the {@link HaOverview} over HTTP. JMX has its own exposure list and is not affected. */
+/**
+ * Replaces the full report with the {@link HaOverview} over HTTP, if the application has not exposed the endpoint
+ * itself. JMX has its own exposure list and is not affected.
+ */
 @EndpointWebExtension(endpoint = HaEndpoint.class)
 public class HaOverviewExtension {
 

@@ -18,6 +18,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response of {@code /actuator/ha}. The names of record components and enum constants appear in the JSON.
  *
+ * <p>The report uses these terms:
+ *
+ * <ul>
+ *   <li>A <em>member</em> is a node that is registered in the <em>coordination store</em>, ZooKeeper or a database. An
+ *       <em>incarnation</em> is one run of a node, and a <em>link</em> is the connection between two nodes.
+ *   <li>The <em>epoch</em> increases with every new master. The master's <em>lease</em> expires unless it is renewed.
+ *   <li>A <em>group</em> is a separate mastership. Each <em>partition</em> of a group has one master, its owner.
+ *   <li>A <em>call</em> is one invocation of a task, and an <em>attempt</em> is one try to execute the call on one node.
+ *   <li>A <em>drained</em> node was taken out of service by an operator. A node is <em>sick</em> if too many calls to it
+ *       are slow or unanswered. An attempt is <em>overdue</em> if it keeps running after its timeout.
+ * </ul>
+ *
  * @param now the time of the report, by this node's clock
  * @param status which tasks can run, and the concerns for operators
  * @param cluster the name of the cluster
@@ -25,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param architecture a description of the topology
  * @param node this node
  * @param master the master, or null. During a coordination outage, this is the last known master
- * @param masterless the current period without a master, or null. During a coordination outage, this is set when the
- *     last known master reports that its lease has expired
+ * @param masterless the current period without a master, or null. During a coordination outage, this is set when
+ *     the last known master reports that its lease has expired
  * @param members all members
  * @param groups the groups with their own masters; omitted if empty
  * @param departed the nodes that this node saw leave within the last hour and that have not returned
@@ -39,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * @param appointed the current appointment or demotion by an operator, or null
  * @param actions the latest operator commands, oldest first
  * @param events the latest events that this node has seen, oldest first
- * @param standby the state of the primary's beans on this node; null without cold standby
+ * @param standby the state of the {@code @PrimaryOnly} beans on this node; null unless {@code ha.standby} is cold
  */
 public record HaReport(
         Instant now,
@@ -322,7 +334,7 @@ public record HaReport(
     /**
      * The cluster-wide results of failure detection.
      *
-     * @param panic whether so many nodes are sick that none is excluded
+     * @param panic whether so many nodes are sick that none is excluded from calls
      * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
      *     the nodes
      */

@@ -31,8 +31,9 @@ import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the {@link HaReport} from this node's view of the cluster. The reporter queries no store, so reports are
- * available during a store outage. Thread-safe.
+ * Builds the {@link HaReport} for the endpoint, and the cluster status for the health indicator and the metrics. The
+ * source is this node's view, its local copy of the cluster's members and masters. The reporter queries no store, so
+ * reports are available during a store outage. Thread-safe.
  */
 public final class HaReporter {
 
@@ -47,7 +48,7 @@ public final class HaReporter {
     private final NodeHealth health;
     private final MemberReporter members;
     private final StatisticsPoller poller;
-    private final ConcernTimestamps firstSeen = new ConcernTimestamps();
+    private final ConcernTimestamps concernTimestamps = new ConcernTimestamps();
     private final RecentEvents events;
     private final Supervisor supervisor;
     private final Clock clock;
@@ -103,9 +104,9 @@ public final class HaReporter {
         List<Node> others = view.members().stream()
                 .filter(node -> !node.isSameProcessAs(view.self()))
                 .toList();
-        Map<String, NodeStatistics> all = new HashMap<>(poller.poll(others));
-        all.put(view.self().id(), ownStatistics());
-        return report(new ClusterStatistics(all));
+        Map<String, NodeStatistics> statisticsByNode = new HashMap<>(poller.poll(others));
+        statisticsByNode.put(view.self().id(), ownStatistics());
+        return report(new ClusterStatistics(statisticsByNode));
     }
 
     HaReport report(ClusterStatistics statistics) {
@@ -114,7 +115,7 @@ public final class HaReporter {
         StatusEvaluator.StatusInput input = statusInput(view, self, statistics);
         return new HaReport(
                 input.now(),
-                StatusEvaluator.evaluate(input, firstSeen),
+                StatusEvaluator.evaluate(input, concernTimestamps),
                 clusterName,
                 architecture.topology(),
                 architecture,
@@ -141,7 +142,7 @@ public final class HaReporter {
     /** Evaluates the cluster status without polling other nodes. */
     HaReport.ClusterStatus status() {
         ClusterView view = cluster.view();
-        return StatusEvaluator.evaluate(statusInput(view, ownNode(view), ClusterStatistics.NONE), firstSeen);
+        return StatusEvaluator.evaluate(statusInput(view, ownNode(view), ClusterStatistics.NONE), concernTimestamps);
     }
 
     Supervisor.@Nullable EngineFailure engineFailure() {
@@ -232,8 +233,9 @@ public final class HaReporter {
     }
 
     /**
-     * Returns the current period without a master, or null. During a coordination outage the view keeps the last known
-     * master, but that master detects the expiry of its own lease and reports the expiry in its heartbeats.
+     * Returns the current period without a master, or null. While the coordination store is unreachable, the view keeps
+     * the last known master, but that master detects the expiry of its own lease and reports the expiry in the
+     * heartbeats that it sends directly to other nodes.
      */
     private HaReport.@Nullable Masterless masterless(ClusterView view, HaReport.OwnNode self) {
         Master master = view.master();

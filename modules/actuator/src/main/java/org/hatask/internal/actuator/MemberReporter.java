@@ -18,7 +18,11 @@ import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.NodeReport;
 import org.jspecify.annotations.Nullable;
 
-/** Reports the members by combining their registrations, their last heartbeats and this node's failure detection. */
+/**
+ * Builds the list of members in {@link HaReport}. Each entry combines the member's registration in the coordination
+ * store, the {@link NodeReport} in its last heartbeat, and its health according to this node. Heartbeats arrive only
+ * over a link (a connection between two nodes), so their values are null for a member without a link.
+ */
 final class MemberReporter {
 
     /** The number of longest-running tasks that are listed per node. */
@@ -36,13 +40,13 @@ final class MemberReporter {
 
     List<HaReport.MemberInfo> members(ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics) {
         List<LinkInfo> links = transport.links();
-        Map<String, Map<String, Integer>> partitionCountsByGroup = new HashMap<>();
-        groups.forEach(group -> group.masters().forEach(master -> partitionCountsByGroup
+        Map<String, Map<String, Integer>> partitionCountsByNode = new HashMap<>();
+        groups.forEach(group -> group.masters().forEach(master -> partitionCountsByNode
                 .computeIfAbsent(master.id(), any -> new TreeMap<>())
                 .put(group.name(), master.partitions())));
         return view.members().stream()
                 .map(node ->
-                        member(view, node, partitionCountsByGroup.getOrDefault(node.id(), Map.of()), links, statistics))
+                        member(view, node, partitionCountsByNode.getOrDefault(node.id(), Map.of()), links, statistics))
                 .toList();
     }
 

@@ -13,11 +13,11 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statistics of one node since its start. Nodes exchange this record as JSON.
+ * The statistics of one node since its start. Nodes exchange this record as JSON; see {@link StatisticsPoller}.
  *
  * @param queued the attempts that are waiting for a thread
  * @param tasks the statistics by name of the tasks that the node has called or executed
- * @param blocked the node's calls that are waiting for an eligible node
+ * @param blocked the node's calls that are waiting for a node that may execute them, such as a new master
  */
 record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.BlockedCallsInfo> blocked) {
 
@@ -57,6 +57,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
         return new NodeStatistics(executor.queued(), tasks, blocked);
     }
 
+    /** Converts to milliseconds with three decimal places. */
     private static @Nullable Double millis(@Nullable Duration duration) {
         return duration == null ? null : duration.toNanos() / 1_000 / 1_000.0;
     }

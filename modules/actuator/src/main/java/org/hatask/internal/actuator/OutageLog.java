@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the
- * recovery. Outages of the task store are logged by the durable module instead.
+ * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the recovery.
+ * An outage is thus visible even if the endpoint is not monitored. Outages of the task store are logged by the durable
+ * module instead.
  *
  * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state.
  */
@@ -25,7 +26,7 @@ public final class OutageLog implements SmartLifecycle {
 
     private static final long PERIOD_SECONDS = 5;
 
-    /** The number of consecutive failed checks that an ordinary election may cause. */
+    /** The number of consecutive checks that may find blocked tasks during an ordinary election. */
     private static final int TOLERATED_CHECKS = 2;
 
     private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
@@ -45,10 +46,10 @@ public final class OutageLog implements SmartLifecycle {
     }
 
     void check() {
-        HaReport.ClusterStatus now = status.get();
+        HaReport.ClusterStatus currentStatus = status.get();
         Set<TaskCategory> blocked = EnumSet.noneOf(TaskCategory.class);
-        now.canRun().forEach((category, can) -> {
-            if (!can && category != TaskCategory.DURABLE) {
+        currentStatus.canRun().forEach((category, runnable) -> {
+            if (!runnable && category != TaskCategory.DURABLE) {
                 blocked.add(category);
             }
         });
@@ -62,7 +63,7 @@ public final class OutageLog implements SmartLifecycle {
             loggedOutages.retainAll(blocked);
         }
         if (failedChecks > TOLERATED_CHECKS && !blocked.equals(loggedOutages)) {
-            log.warn("Task outage in the cluster: {}. {}", now.summary(), reasons(now));
+            log.warn("Task outage in the cluster: {}. {}", currentStatus.summary(), reasons(currentStatus));
             loggedOutages.addAll(blocked);
         }
     }
@@ -85,16 +86,16 @@ public final class OutageLog implements SmartLifecycle {
 
     @Override
     public void start() {
-        ScheduledExecutorService started = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
-        started.scheduleWithFixedDelay(this::checkGuarded, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
-        timer = started;
+        ScheduledExecutorService scheduler = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
+        scheduler.scheduleWithFixedDelay(this::checkGuarded, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+        timer = scheduler;
     }
 
     @Override
     public void stop() {
-        ScheduledExecutorService started = timer;
-        if (started != null) {
-            started.shutdownNow();
+        ScheduledExecutorService scheduler = timer;
+        if (scheduler != null) {
+            scheduler.shutdownNow();
             timer = null;
         }
     }

@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.event.EventListener;
 
 /**
- * Records the last {@value #MAX_EVENTS} cluster events and the departed nodes, and logs a warning for an unexpected
- * departure. The event thread writes, and any thread may read. The monitor of this object guards the state.
+ * Records the last {@value #MAX_EVENTS} cluster events and the departed nodes for {@link HaReport}, because the cluster
+ * view contains only the current state. Also logs a warning for an unexpected departure. The thread that publishes
+ * cluster events writes, and any thread may read. The monitor of this object guards the state.
  */
 public final class RecentEvents implements ClusterListener {
 
@@ -100,12 +101,16 @@ public final class RecentEvents implements ClusterListener {
                     before.master().nodeId(),
                     "is no longer master, epoch " + before.master().epoch() + " has ended; there is no master");
         }
+        // Epoch 0 means that this node has seen no assignment of partitions yet. The first one is not a takeover.
         if (before.assignment().lastEpoch() != 0) {
             recordGroupTakeovers(before.assignment(), after.assignment());
         }
     }
 
-    /** Records takeovers of partitions. Planned hand-overs are routine rebalancing and are not recorded. */
+    /**
+     * Records the partitions of groups that got a new master without a hand-over, for example after a crash. Planned
+     * hand-overs are routine rebalancing and are not recorded.
+     */
     private void recordGroupTakeovers(Assignment before, Assignment after) {
         Map<String, Map<String, Integer>> takeovers = new TreeMap<>();
         after.groups().forEach((group, states) -> {
@@ -141,6 +146,8 @@ public final class RecentEvents implements ClusterListener {
                     case VANISHED -> "left the cluster unexpectedly";
                     case UNKNOWN -> "left";
                 });
+        // After a quick restart, a new incarnation with the same id is already a member. Removing the entry first moves
+        // it to the end of the map, so that the oldest entry is evicted.
         if (after.member(node.id()).isEmpty()) {
             departed.remove(node.id());
             departed.put(node.id(), new HaReport.DepartureInfo(node.id(), node.incarnation(), clock.instant(), how));

@@ -3,8 +3,8 @@ package org.hatask.internal.actuator;
 import java.util.Locale;
 
 /**
- * The sections of docs/operations.md that describe the remedy for a concern. Each name must match the anchor of a
- * heading.
+ * The sections of docs/operations.md that describe the remedy for a {@link HaReport.Concern}. Each name must match the
+ * anchor of a heading.
  */
 enum Runbook {
     NO_MASTER,

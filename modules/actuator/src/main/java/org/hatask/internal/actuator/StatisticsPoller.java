@@ -21,15 +21,16 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Polls the other nodes for their statistics on demand, about once per second at most. The first request waits briefly
- * for the responses, and later requests get the cached responses. A hanging node therefore delays one request and is
- * then reported without statistics. Thread-safe.
+ * Collects the statistics of the other nodes for {@link HaReport}. A node is polled only when a report is built, and
+ * about once per second at most. A report uses the node's cached response if that is recent, and otherwise waits
+ * briefly for the pending response. A hanging node therefore causes one short delay and is then reported without
+ * statistics. Thread-safe.
  */
 final class StatisticsPoller {
 
     private static final Logger log = LoggerFactory.getLogger(StatisticsPoller.class);
 
-    /** Slightly less than the console's refresh interval. */
+    /** Slightly less than the refresh interval of the web console, so that each refresh triggers a poll. */
     private static final long PERIOD_NANOS = Duration.ofMillis(900).toNanos();
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
@@ -74,8 +75,8 @@ final class StatisticsPoller {
     private record CachedStatistics(byte[] json, long atNanos) {}
 
     /**
-     * The polling state of one node. The monitor of this object guards the request. The response arrives on a link
-     * thread.
+     * The polling state of one node. The monitor of this object guards the request. The response arrives on the thread
+     * that reads the connection to the node.
      */
     private final class PolledNode {
 
@@ -91,6 +92,7 @@ final class StatisticsPoller {
             if (request == null || now - requestedNanos >= PERIOD_NANOS) {
                 requestedNanos = now;
                 CompletableFuture<byte[]> current = transport.apply(node);
+                // The transport returns the same future until the node responds. Its timeout must not start again.
                 if (current != request) {
                     request = current;
                     current.thenAccept(json -> lastResponse = new CachedStatistics(json, nanoTime.getAsLong()));

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates the cluster status from the view of this node: which tasks can run, and which concerns need an operator's
- * attention. The endpoint, the console, the health indicator and the metrics all show this result. Each instance
- * performs one evaluation on one thread.
+ * attention. The endpoint, the console, the health indicator and the metrics all show this result. {@link HaReport}
+ * defines the terms. Each instance performs one evaluation on one thread.
  */
 final class StatusEvaluator {
 
@@ -69,20 +69,20 @@ final class StatusEvaluator {
         this.input = input;
     }
 
-    static HaReport.ClusterStatus evaluate(StatusInput input, ConcernTimestamps firstSeen) {
-        return new StatusEvaluator(input).evaluate(firstSeen);
+    static HaReport.ClusterStatus evaluate(StatusInput input, ConcernTimestamps concernTimestamps) {
+        return new StatusEvaluator(input).evaluate(concernTimestamps);
     }
 
-    private HaReport.ClusterStatus evaluate(ConcernTimestamps firstSeen) {
+    private HaReport.ClusterStatus evaluate(ConcernTimestamps concernTimestamps) {
         checkEngine();
-        evaluate(TaskCategory.MASTER, masterProblem());
+        recordAvailability(TaskCategory.MASTER, masterProblem());
         if (!input.groups().isEmpty()) {
             checkGroups();
         }
         input.roles().stream()
                 .filter(role -> role != Role.MASTER)
                 .sorted()
-                .forEach(role -> evaluate(TaskCategory.valueOf(role.name()), noNodeProblem(role)));
+                .forEach(role -> recordAvailability(TaskCategory.valueOf(role.name()), noNodeProblem(role)));
         if (input.durable() != null) {
             checkDurableTasks(input.durable());
         }
@@ -106,14 +106,18 @@ final class StatusEvaluator {
                     case WARNING -> StatusLevel.DEGRADED;
                     case CRITICAL -> StatusLevel.OUTAGE;
                 };
-        List<Concern> dated = firstSeen.addStartTimes(concerns, input.now());
+        List<Concern> concernsWithTimes = concernTimestamps.addStartTimes(concerns, input.now());
         return new HaReport.ClusterStatus(
-                level, level == StatusLevel.OK ? null : earliest(dated, highestSeverity), summary(), canRun, dated);
+                level,
+                level == StatusLevel.OK ? null : earliest(concernsWithTimes, highestSeverity),
+                summary(),
+                canRun,
+                concernsWithTimes);
     }
 
     // ---- Which tasks can run
 
-    private void evaluate(TaskCategory category, @Nullable Concern problem) {
+    private void recordAvailability(TaskCategory category, @Nullable Concern problem) {
         canRun.put(category, problem == null);
         if (problem != null) {
             concerns.add(problem);
@@ -124,6 +128,7 @@ final class StatusEvaluator {
     private @Nullable Concern masterProblem() {
         HaReport.MasterInfo master = input.master();
         HaReport.Masterless masterless = input.masterless();
+        // Both are set if the coordination store is unreachable and the lease of the last known master has expired.
         if (master == null || masterless != null) {
             String former = masterless == null || masterless.former() == null
                     ? ""
@@ -172,8 +177,10 @@ final class StatusEvaluator {
     }
 
     private void checkGroups() {
+        // The coordination store is unreachable and the lease of the cluster's master has expired. The masters of
+        // groups depend on the same store, so the last known ones are not reported as valid.
         if (!isConnected() && input.masterless() != null) {
-            evaluate(
+            recordAvailability(
                     TaskCategory.GROUP,
                     critical(
                             Runbook.GROUP_WITHOUT_MASTER,
@@ -225,8 +232,8 @@ final class StatusEvaluator {
     }
 
     /**
-     * Returns whether a problem has outlasted the session timeout. Shorter problems are resolved by failover and need
-     * no operator.
+     * Returns whether a problem has outlasted the session timeout, after which the coordination store removes a failed
+     * node. Shorter problems are resolved by failover and need no operator.
      */
     private boolean isLongerThanAnElection(Instant since) {
         return since.isBefore(input.now().minus(input.coordination().sessionTimeout()));
@@ -245,7 +252,7 @@ final class StatusEvaluator {
 
     private void checkDurableTasks(DurableStatus durable) {
         TaskStoreOutage outage = durable.outage();
-        evaluate(
+        recordAvailability(
                 TaskCategory.DURABLE,
                 outage == null
                         ? null
@@ -315,22 +322,24 @@ final class StatusEvaluator {
     }
 
     private String summary() {
-        String can = kinds(true);
-        String cannot = kinds(false);
-        return cannot.isEmpty()
+        String runnableCategories = formatCategories(true);
+        String blockedCategories = formatCategories(false);
+        return blockedCategories.isEmpty()
                 ? "All tasks can run"
-                : can.isEmpty() ? "No task can run" : cannot + " tasks cannot run, " + can + " tasks can";
+                : runnableCategories.isEmpty()
+                        ? "No task can run"
+                        : blockedCategories + " tasks cannot run, " + runnableCategories + " tasks can";
     }
 
-    private String kinds(boolean runnable) {
-        List<String> kinds = canRun.entrySet().stream()
-                .filter(kind -> kind.getValue() == runnable)
-                .map(kind -> kind.getKey().name())
+    private String formatCategories(boolean runnable) {
+        List<String> names = canRun.entrySet().stream()
+                .filter(category -> category.getValue() == runnable)
+                .map(category -> category.getKey().name())
                 .toList();
-        int last = kinds.size() - 1;
+        int last = names.size() - 1;
         return last < 1
-                ? String.join("", kinds)
-                : String.join(", ", kinds.subList(0, last)) + " and " + kinds.get(last);
+                ? String.join("", names)
+                : String.join(", ", names.subList(0, last)) + " and " + names.get(last);
     }
 
     // ---- Other concerns

@@ -6,8 +6,8 @@ import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the counts of durable tasks, because counting a long history is expensive. A result is valid for twenty times
- * the duration of its query, which limits counting to about 5% of the time.
+ * Caches the counts of durable tasks for the endpoint, because counting many finished tasks in the store is expensive.
+ * A result is valid for twenty times the duration of its query, which limits counting to about 5% of the time.
  *
  * <p>The monitor of this object guards the state, so concurrent callers wait for the running query.
  */
@@ -18,8 +18,8 @@ final class TaskCountsCache {
     private final Supplier<TaskCounts> store;
     private final LongSupplier nanoTime;
     private @Nullable TaskCounts cachedCounts;
-    private long lastNanos;
-    private long tookNanos;
+    private long queryFinishedNanos;
+    private long queryDurationNanos;
 
     TaskCountsCache(Supplier<TaskCounts> store, LongSupplier nanoTime) {
         this.store = store;
@@ -29,12 +29,12 @@ final class TaskCountsCache {
     synchronized TaskCounts get() {
         long start = nanoTime.getAsLong();
         TaskCounts cached = cachedCounts;
-        if (cached != null && start - lastNanos < TTL_FACTOR * tookNanos) {
+        if (cached != null && start - queryFinishedNanos < TTL_FACTOR * queryDurationNanos) {
             return cached;
         }
         TaskCounts fresh = store.get();
-        lastNanos = nanoTime.getAsLong();
-        tookNanos = lastNanos - start;
+        queryFinishedNanos = nanoTime.getAsLong();
+        queryDurationNanos = queryFinishedNanos - start;
         cachedCounts = fresh;
         return fresh;
     }

@@ -9,12 +9,12 @@ import org.springframework.core.io.Resource;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.resource.ResourceHttpRequestHandler;
 
-/** Serves the console's static files in Spring MVC applications. */
+/** Serves the static files of the console (see {@link ConsolePage}) in Spring MVC applications. */
 public final class ConsoleFiles extends ResourceHttpRequestHandler {
 
     public ConsoleFiles() {
         setLocations(List.of(new ClassPathResource(ConsolePage.LOCATION)));
-        // A file in a jar may have the same timestamp in two versions.
+        // A file in a jar may have the same timestamp in two releases, so a browser would keep the outdated file.
         setUseLastModified(false);
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.HttpRequestHandler;
 
-/** Serves the console's HTML page in Spring MVC applications. */
+/** Serves the {@link ConsolePage} in Spring MVC applications. */
 public final class ConsoleHandler implements HttpRequestHandler {
 
     private final ConsolePage page;
@@ -19,9 +19,8 @@ public final class ConsoleHandler implements HttpRequestHandler {
     /**
      * Creates the handler.
      *
-     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or null. Called only if commands are
-     *     enabled, because the
-     *     call may create a session
+     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or null. Called only if commands
+     *     are enabled, because the call may create an HTTP session
      */
     public ConsoleHandler(ConsolePage page, Function<HttpServletRequest, @Nullable CsrfHeader> csrfHeaderLookup) {
         this.page = page;

@@ -9,11 +9,12 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.web.util.HtmlUtils;
 
 /**
- * Renders the console's HTML, independently of the web stack. Handlers serve {@link #html} at {@link #PATH} and the
+ * Renders the HTML of the console, a web page for operators that displays {@code /actuator/ha} and sends commands to
+ * that endpoint. This class serves both Spring MVC and WebFlux. Handlers serve {@link #html} at {@link #PATH} and the
  * files from {@link #LOCATION} at {@link #FILES}, both with {@link #HEADERS}.
  *
- * <p>All URLs in the page are relative, so the console also works behind a context path or a proxy, and on a
- * management port.
+ * <p>All URLs in the page are relative, so the console also works behind a context path or a proxy, and on a management
+ * port.
  */
 public final class ConsolePage {
 
@@ -49,6 +50,7 @@ public final class ConsolePage {
      * @param commands whether the endpoint accepts commands
      */
     public ConsolePage(@Nullable String endpoint, boolean commands) {
+        // Without the leading slash, the URL is relative to the page.
         this.endpoint = endpoint == null ? "" : endpoint.substring(1);
         this.acceptsCommands = commands;
         try {

@@ -10,12 +10,12 @@ import org.springframework.http.MediaType;
 import org.springframework.web.reactive.resource.ResourceWebHandler;
 import org.springframework.web.server.ServerWebExchange;
 
-/** Serves the console's static files in WebFlux applications. */
+/** Serves the static files of the console (see {@link ConsolePage}) in WebFlux applications. */
 public final class ReactiveConsoleFiles extends ResourceWebHandler {
 
     public ReactiveConsoleFiles() {
         setLocations(List.of(new ClassPathResource(ConsolePage.LOCATION)));
-        // A file in a jar may have the same timestamp in two versions.
+        // A file in a jar may have the same timestamp in two releases, so a browser would keep the outdated file.
         setUseLastModified(false);
     }
 

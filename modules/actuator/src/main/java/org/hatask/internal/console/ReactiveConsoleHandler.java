@@ -11,7 +11,7 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
 
-/** Serves the console's HTML page in WebFlux applications. */
+/** Serves the {@link ConsolePage} in WebFlux applications. */
 public final class ReactiveConsoleHandler implements WebHandler {
 
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
@@ -22,9 +22,8 @@ public final class ReactiveConsoleHandler implements WebHandler {
     /**
      * Creates the handler.
      *
-     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or empty. Called only if commands
-     *     are enabled, because the
-     *     call may create a session
+     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or empty. Called only if
+     *     commands are enabled, because the call may create an HTTP session
      */
     public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> csrfHeaderLookup) {
         this.page = page;

@@ -6,7 +6,10 @@ import org.springframework.security.web.server.csrf.CsrfToken;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Mono;
 
-/** Reads Spring Security's CSRF token from a WebFlux exchange. The token is absent if CSRF protection is disabled. */
+/**
+ * Reads Spring Security's CSRF token from a WebFlux exchange. The {@link ConsolePage} must send the token with every
+ * command. The token is absent if CSRF protection is disabled.
+ */
 public final class ReactiveSecurityTokens implements Function<ServerWebExchange, Mono<CsrfHeader>> {
 
     @Override

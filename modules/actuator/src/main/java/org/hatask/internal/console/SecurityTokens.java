@@ -6,7 +6,10 @@ import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.csrf.CsrfToken;
 
-/** Reads Spring Security's CSRF token from a servlet request. The token is absent if CSRF protection is disabled. */
+/**
+ * Reads Spring Security's CSRF token from a servlet request. The {@link ConsolePage} must send the token with every
+ * command. The token is absent if CSRF protection is disabled.
+ */
 public final class SecurityTokens implements Function<HttpServletRequest, @Nullable CsrfHeader> {
 
     @Override

@@ -26,7 +26,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.jspecify.annotations.Nullable;
 
-/** Meters for the master, the lease, the members and the coordination, in the view of this node. Thread-safe. */
+/**
+ * Meters for the cluster as this node sees it: the master, the master's lease (its time-limited right to act as
+ * master), the members, and the connection to the coordination store. Thread-safe.
+ */
 public final class ClusterMeters implements MeterBinder, ClusterListener {
 
     private final ClusterState cluster;
@@ -34,7 +37,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
     private final Coordination coordination;
     private final Clock clock;
     private final LongAdder masterChanges = new LongAdder();
-    private final List<Timer> absences = new CopyOnWriteArrayList<>();
+    private final List<Timer> masterAbsenceTimers = new CopyOnWriteArrayList<>();
 
     /** The state of this node, including the time outside the cluster. */
     private enum LocalNodeState {
@@ -58,6 +61,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
 
     @Override
     public void viewChanged(ClusterView before, ClusterView after) {
+        // Epoch 0 means that this node has seen no master yet. The first master does not count as a change.
         if (after.master() == null || before.lastEpoch() == 0) {
             return;
         }
@@ -67,7 +71,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
         Instant since = before.masterlessSince();
         if (before.master() == null && since != null) {
             Duration absence = Duration.between(since, clock.instant());
-            absences.forEach(timer -> timer.record(absence));
+            masterAbsenceTimers.forEach(timer -> timer.record(absence));
         }
     }
 
@@ -133,7 +137,7 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
                 "ha.cluster.master.gap",
                 "Time between the former master's last heartbeat and the promotion, in the last change of" + " master",
                 this::lastGap);
-        absences.add(Timer.builder("ha.cluster.master.absences")
+        masterAbsenceTimers.add(Timer.builder("ha.cluster.master.absences")
                 .description("Completed periods without a master")
                 .register(registry));
         registerTimeGauge(

@@ -22,8 +22,9 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
 
 /**
- * Meters for the number and waiting time of the cluster's durable tasks. The meters are registered only if the
- * application has durable tasks, which is known once the task manager has started.
+ * Meters for the number and waiting time of the cluster's durable tasks, which are calls that wait in the task store.
+ * The meters are registered only if the application has durable tasks, which is known once the task manager has
+ * started.
  */
 public final class DurableMeters implements SmartLifecycle, AutoCloseable {
 
@@ -31,7 +32,9 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
     private final Supplier<MeterRegistry> registry;
     private final ThreadPoolExecutor refreshExecutor;
     private final TaskCountsRefresher refresher;
+    /** Null until the meters are registered. */
     private volatile @Nullable Counter reassignedTasks;
+
     private volatile boolean running;
 
     /**
@@ -55,6 +58,7 @@ public final class DurableMeters implements SmartLifecycle, AutoCloseable {
         if (manager.isRunning() && reassignedTasks == null) {
             bindTo(registry.get());
         }
+        // A scheduled run can also fail without a task store, in which case the manager is not running.
         if (manager.isRunning() || manager.hasScheduledTasks()) {
             Gauge.builder("ha.durable.failures", () -> manager.failures().stream()
                             .mapToInt(TaskFailures::count)

@@ -10,7 +10,11 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.failure.StuckTaskWatchdog;
 
-/** Meters for this node's running, queued and stuck attempts, and for its retry budget. */
+/**
+ * Meters for this node's running, queued and stuck attempts, and for its retry budget. An attempt is one try to execute
+ * a call. {@link StuckTaskWatchdog} defines overdue, stuck and suspect, {@link NodeHealth} defines sick, and
+ * {@link RetryBudget} explains the budget.
+ */
 public final class ExecutorMeters implements MeterBinder {
 
     private final TaskExecutor executor;

@@ -18,15 +18,17 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 
 /**
- * Meters for this node's partitions and the changes of master in each group. The monitor of this object guards the
- * groups and registries.
+ * Meters for each group: the partitions that this node is master of, and the changes of master. A group is a separate
+ * mastership, divided into partitions that each have one master. Groups become known only at run time, so their meters
+ * are registered when they first appear in the cluster view. The monitor of this object guards the counters and
+ * registries.
  */
 public final class GroupMeters implements MeterBinder, ClusterListener {
 
     private final Supplier<ClusterView> view;
     private final Mastership mastership;
     private final List<MeterRegistry> registries = new ArrayList<>();
-    private final Map<String, LongAdder> changes = new TreeMap<>();
+    private final Map<String, LongAdder> changeCountersByGroup = new TreeMap<>();
 
     /**
      * Creates the meters.
@@ -42,18 +44,18 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         registries.add(registry);
-        changes.forEach((group, counted) -> bind(group, counted, registry));
+        changeCountersByGroup.forEach((group, changeCounter) -> bind(group, changeCounter, registry));
     }
 
     @Override
     public synchronized void viewChanged(ClusterView before, ClusterView after) {
         after.assignment().groups().forEach((group, states) -> {
-            LongAdder counted = changes.computeIfAbsent(group, added -> {
+            LongAdder changeCounter = changeCountersByGroup.computeIfAbsent(group, newGroup -> {
                 LongAdder counter = new LongAdder();
-                registries.forEach(registry -> bind(added, counter, registry));
+                registries.forEach(registry -> bind(newGroup, counter, registry));
                 return counter;
             });
-            counted.add(IntStream.range(0, states.size())
+            changeCounter.add(IntStream.range(0, states.size())
                     .filter(number ->
                             isChange(before.assignment().state(new Partition(group, number)), states.get(number)))
                     .count());
@@ -65,12 +67,12 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
         return before.epoch() != 0 && after.master() != null && !after.master().equals(before.master());
     }
 
-    private void bind(String group, LongAdder counted, MeterRegistry registry) {
+    private void bind(String group, LongAdder changeCounter, MeterRegistry registry) {
         Gauge.builder("ha.group.partitions", () -> countOwnedPartitions(group))
                 .description("Partitions of a group that this node owns with a valid lease")
                 .tag("group", group)
                 .register(registry);
-        FunctionCounter.builder("ha.group.master.changes", counted, LongAdder::sum)
+        FunctionCounter.builder("ha.group.master.changes", changeCounter, LongAdder::sum)
                 .description("Changes of master in a group that this node has seen, counted per partition")
                 .tag("group", group)
                 .register(registry);

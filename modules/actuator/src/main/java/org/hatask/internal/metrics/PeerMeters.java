@@ -24,9 +24,9 @@ import org.hatask.internal.link.NodeReport;
 import org.hatask.internal.link.ReportListener;
 
 /**
- * Meters for the health of each member and the link to that member. The meters are added and removed with the member.
- * A new incarnation that immediately replaces the old one keeps the meters. The monitor of this object guards the
- * meters.
+ * Meters for the health of each member of the cluster (a peer) and for this node's link, or connection, to that member.
+ * The meters are added and removed with the member. A restarted node that immediately replaces its previous process
+ * keeps the meters. The monitor of this object guards the meters.
  */
 public final class PeerMeters implements MeterBinder, ClusterListener, ReportListener {
 

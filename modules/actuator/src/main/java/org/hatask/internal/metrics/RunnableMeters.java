@@ -6,7 +6,10 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Gauges that show which categories of tasks can run. */
+/**
+ * Gauges that show which categories of tasks, such as MASTER or DURABLE, can currently run. {@code E} is the enum of
+ * the categories.
+ */
 public final class RunnableMeters<E extends Enum<E>> implements MeterBinder {
 
     private final E[] kinds;

@@ -13,9 +13,10 @@ import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the task counts for gauges without letting a slow store block a scrape. Stale counts are refreshed on
- * demand, by one query on a separate thread. The caller that triggers the query waits briefly, unless the previous
- * query failed. Other callers do not wait.
+ * Provides the counts of durable tasks for {@link DurableMeters} without letting a slow task store block a scrape, in
+ * which the monitoring system reads all gauges. Stale counts are refreshed on demand, by one query on a separate
+ * thread. The caller that triggers the query waits briefly, unless the previous query failed. Other callers do not
+ * wait.
  *
  * <p>The monitor of this object guards the state.
  */
@@ -24,7 +25,10 @@ final class TaskCountsRefresher {
     /** The maximum time that a scrape waits for the store, for all gauges together. */
     static final Duration MAX_WAIT = Duration.ofMillis(250);
 
-    /** Counts expire after this many refresh intervals. */
+    /**
+     * Counts expire after this many refresh intervals, so that the gauges show no outdated values during a store
+     * outage.
+     */
     static final int EXPIRY_FACTOR = 6;
 
     private final Supplier<TaskCounts> store;
@@ -34,7 +38,7 @@ final class TaskCountsRefresher {
     private final long createdNanos;
 
     private @Nullable TaskCounts counts;
-    private long countsNanos;
+    private long countedAtNanos;
     private boolean everRequested;
     private long requestedNanos;
     private boolean refreshing;
@@ -60,8 +64,8 @@ final class TaskCountsRefresher {
     Optional<TaskCounts> counts() {
         refreshIfStale();
         synchronized (this) {
-            long tooOld = refreshInterval.multipliedBy(EXPIRY_FACTOR).toNanos();
-            return nanoTime.getAsLong() - countsNanos > tooOld ? Optional.empty() : Optional.ofNullable(counts);
+            long maxAgeNanos = refreshInterval.multipliedBy(EXPIRY_FACTOR).toNanos();
+            return nanoTime.getAsLong() - countedAtNanos > maxAgeNanos ? Optional.empty() : Optional.ofNullable(counts);
         }
     }
 
@@ -69,13 +73,13 @@ final class TaskCountsRefresher {
     Duration age() {
         refreshIfStale();
         synchronized (this) {
-            return Duration.ofNanos(nanoTime.getAsLong() - (counts == null ? createdNanos : countsNanos));
+            return Duration.ofNanos(nanoTime.getAsLong() - (counts == null ? createdNanos : countedAtNanos));
         }
     }
 
     private void refreshIfStale() {
         CompletableFuture<Void> finished = new CompletableFuture<>();
-        boolean wait;
+        boolean shouldWait;
         synchronized (this) {
             long now = nanoTime.getAsLong();
             if (refreshing || everRequested && now - requestedNanos < refreshInterval.toNanos()) {
@@ -84,7 +88,7 @@ final class TaskCountsRefresher {
             everRequested = true;
             requestedNanos = now;
             refreshing = true;
-            wait = lastRefreshSucceeded;
+            shouldWait = lastRefreshSucceeded;
         }
         try {
             executor.execute(() -> {
@@ -96,7 +100,7 @@ final class TaskCountsRefresher {
             finishRefresh(null);
             return;
         }
-        if (wait) {
+        if (shouldWait) {
             await(finished);
         }
     }
@@ -129,7 +133,7 @@ final class TaskCountsRefresher {
         lastRefreshSucceeded = fresh != null;
         if (fresh != null) {
             counts = fresh;
-            countsNanos = nanoTime.getAsLong();
+            countedAtNanos = nanoTime.getAsLong();
         }
     }
 }

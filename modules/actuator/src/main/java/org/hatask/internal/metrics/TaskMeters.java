@@ -18,8 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The meters of one task. Each meter is created on first use and then found by index. Thread-safe, because the
- * registry returns the same meter to threads that create the meter concurrently.
+ * The meters of one task, which {@link TaskTimers} updates. There is one meter per combination of tag values. A lookup
+ * by tags is too slow for every call, so each meter is created on first use and kept in an array. The index is computed
+ * from the ordinals of the tag values, and the {@code new...} methods decode the index again.
+ *
+ * <p>Thread-safe, because the registry returns the same meter to threads that create the meter concurrently.
  */
 final class TaskMeters {
 
@@ -52,8 +55,10 @@ final class TaskMeters {
     private final LazyMeters<Timer> attempts = new LazyMeters<>(2 * KINDS.length, this::newAttempts);
     private final LazyMeters<Timer> executions = new LazyMeters<>(ORIGINS.length * KINDS.length, this::newExecutions);
     private final LazyMeters<Counter> retries = new LazyMeters<>(RETRY_REASONS.length, this::newRetries);
+    /** The additional last element counts the attempts that could not be sent. */
     private final LazyMeters<Counter> refusals = new LazyMeters<>(REFUSALS.length + 1, this::newRefusals);
-    private final LazyMeters<Counter> repeated = new LazyMeters<>(1, this::newRepeated);
+
+    private final LazyMeters<Counter> reexecutions = new LazyMeters<>(1, this::newReexecutions);
 
     /** The outcome of the attempt that caused a retry. */
     enum RetryReason {
@@ -67,8 +72,8 @@ final class TaskMeters {
         this.tags = Tags.of("task", task, "role", role);
     }
 
-    void recordCall(CallResult ending, long nanos) {
-        record(calls.get(ending.ordinal()), nanos);
+    void recordCall(CallResult callResult, long nanos) {
+        record(calls.get(callResult.ordinal()), nanos);
     }
 
     void recordAttempt(Outcome.OutcomeKind kind, boolean local, long nanos) {
@@ -93,7 +98,7 @@ final class TaskMeters {
     }
 
     void recordReexecution() {
-        increment(repeated.get(0));
+        increment(reexecutions.get(0));
     }
 
     private static void record(@Nullable Timer timer, long nanos) {
@@ -108,11 +113,11 @@ final class TaskMeters {
         }
     }
 
-    private Timer newCalls(int ending) {
+    private Timer newCalls(int callResult) {
         return timer(
                 "ha.task.calls",
                 "Calls as measured by the caller, including all attempts and backoff",
-                Tags.of("outcome", StateGauges.tag(CALL_RESULTS[ending])),
+                Tags.of("outcome", StateGauges.tag(CALL_RESULTS[callResult])),
                 BUCKETS);
     }
 
@@ -136,10 +141,10 @@ final class TaskMeters {
                 NO_BUCKETS);
     }
 
-    private Timer timer(String name, String description, Tags more, Duration[] buckets) {
+    private Timer timer(String name, String description, Tags extraTags, Duration[] buckets) {
         return Timer.builder(name)
                 .description(description)
-                .tags(tags.and(more))
+                .tags(tags.and(extraTags))
                 .serviceLevelObjectives(buckets)
                 .register(registry.get());
     }
@@ -158,17 +163,17 @@ final class TaskMeters {
                 Tags.of("reason", index == REFUSALS.length ? "not_sent" : StateGauges.tag(REFUSALS[index])));
     }
 
-    private Counter newRepeated(int index) {
+    private Counter newReexecutions(int index) {
         return counter(
                 "ha.task.reexecutions",
                 "Executions on this node that repeat an earlier attempt, including durable tasks",
                 Tags.empty());
     }
 
-    private Counter counter(String name, String description, Tags more) {
+    private Counter counter(String name, String description, Tags extraTags) {
         return Counter.builder(name)
                 .description(description)
-                .tags(tags.and(more))
+                .tags(tags.and(extraTags))
                 .register(registry.get());
     }
 

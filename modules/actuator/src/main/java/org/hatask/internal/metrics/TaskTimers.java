@@ -12,8 +12,9 @@ import org.hatask.internal.execute.TaskObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures calls, attempts and executions. Meters are cached per task, so that a call needs no lookup by tags.
- * Thread-safe.
+ * Measures tasks with Micrometer. The calling node measures each <em>call</em> and its <em>attempts</em>, the tries to
+ * execute the call on one node. The executing node measures each <em>execution</em> of the task method. Meters are
+ * cached per task, so that a call needs no lookup by tags. Thread-safe.
  */
 public final class TaskTimers implements TaskObserver {
 
@@ -56,7 +57,7 @@ public final class TaskTimers implements TaskObserver {
     private static final class TimedCall implements CallObserver {
 
         private final TaskMeters meters;
-        private int lastNumber;
+        private int lastAttemptNumber;
         private TaskMeters.@Nullable RetryReason retryReason;
 
         TimedCall(TaskMeters meters) {
@@ -65,8 +66,10 @@ public final class TaskTimers implements TaskObserver {
 
         @Override
         public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean here) {
-            if (attempt.number() > lastNumber) {
-                lastNumber = attempt.number();
+            // Only a higher number is a retry. An attempt that was refused or not sent starts again with the same
+            // number.
+            if (attempt.number() > lastAttemptNumber) {
+                lastAttemptNumber = attempt.number();
                 if (retryReason != null) {
                     meters.recordRetry(retryReason);
                 }
