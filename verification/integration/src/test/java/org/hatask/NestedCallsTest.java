@@ -302,7 +302,7 @@ class NestedCallsTest {
         for (boolean changeNode : List.of(false, true)) {
             assertThatThrownBy(() -> desk(0).forever(KEYS[0], changeNode))
                     .isInstanceOf(TaskRejectedException.class)
-                    .hasMessageContaining("nested more than 100 deep");
+                    .hasMessageContaining("nested more than 100 levels deep");
         }
     }
 
