@@ -8,14 +8,16 @@ import java.util.Set;
 import org.hatask.NodeLoss;
 
 /**
- * Describes the tasks that a worker requests from {@link TaskStore#claim}.
+ * Describes the tasks that a worker requests from {@link TaskStore#claim}. {@link TaskStore} defines the terms
+ * <em>worker</em> and <em>claim</em>.
  *
  * @param holder the worker and its node
- * @param tasks the tasks that the worker may execute now, by name
- * @param leaveToOthers how long a due task whose last attempt ran on this node is reserved for other nodes, if any can execute the
- *     task
+ * @param tasks the task names that the worker may execute now, each with its conditions
+ * @param leaveToOthers how long a due task whose last attempt ran on this node is reserved for other nodes, if any can
+ *     execute the task
  * @param atMost the maximum number of tasks, at least 1
- * @param inAdvance whether some of the tasks may briefly wait for a slot
+ * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
+ *     slot (the capacity to execute one task)
  */
 public record ClaimRequest(
         Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
@@ -28,9 +30,10 @@ public record ClaimRequest(
      * Describes the tasks of one name that the worker may execute.
      *
      * @param signature the signature of the method; a task with another signature is not claimed
-     * @param epoch the epoch under which the attempt starts, or 0 for none
+     * @param epoch the epoch (the number that increases with every new master) under which the attempt starts, or 0 for
+     *     none
      * @param others the ids of the other nodes that may execute the task
-     * @param onNodeLoss the setting on the worker's node
+     * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
      */
     public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
 

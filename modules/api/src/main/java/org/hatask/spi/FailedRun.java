@@ -5,10 +5,11 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}.
+ * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}. A <em>run</em> is the execution
+ * of a task with all its attempts. A schedule has one run for each scheduled time.
  *
  * @param task the name of the task
- * @param id the id of the record
+ * @param id the id of the stored task
  * @param failedAt when the run failed
  */
 public record FailedRun(String task, String id, Instant failedAt) {

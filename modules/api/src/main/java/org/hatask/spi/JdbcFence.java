@@ -4,9 +4,13 @@ import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 
 /**
- * Prevents a former master from writing to a database. A table holds the highest epoch that has written, for each fence name. A
- * transaction passes the fence before it writes, which locks that row until the commit. Writers of one fence therefore queue, and a
- * writer with an older epoch is rejected, however long its process was paused.
+ * Prevents a former master from writing to a database. A master whose process was paused, for example by garbage collection, may
+ * continue its work after another node has become the master.
+ *
+ * <p>An <em>epoch</em> is a number that increases with every new master. A table has one row for each fence name, with the
+ * highest epoch that has written. Before a transaction writes, it <em>passes</em> the fence: it stores its epoch in that row, which locks
+ * the row until the commit. Writers of one fence therefore queue, and a writer with an older epoch is rejected, however long its process
+ * was paused.
  *
  * <pre>{@code
  * @Transactional
@@ -32,13 +36,16 @@ public interface JdbcFence {
     long NO_CLUSTER = 0;
 
     /**
-     * Passes the default fence with the epoch of the task that runs on this thread, in the current transaction. A task with a group
-     * passes the fence of its partition.
+     * Passes the default fence with the epoch of the task that runs on this thread, in the current transaction. A task
+     * with a group passes the fence of its partition, because each partition has its own master and its own epochs.
      *
      * @return the epoch
-     * @throws StaleEpochException if a newer master has written, or this node is no longer the master; the transaction rolls back
-     * @throws FenceBlockedException if another transaction keeps the fence locked and cannot be ended; the transaction rolls back
-     * @throws IllegalStateException outside of a transaction on this data source, outside of a task, or in a task without an epoch
+     * @throws StaleEpochException if a newer master has written, or this node is no longer the master; the transaction
+     *     rolls back
+     * @throws FenceBlockedException if another transaction keeps the fence locked and cannot be ended; the transaction
+     *     rolls back
+     * @throws IllegalStateException outside of a transaction on this data source, outside of a task, or in a task
+     *     without an epoch
      * @throws FenceTableException if the table is missing or has the wrong columns
      */
     long pass();

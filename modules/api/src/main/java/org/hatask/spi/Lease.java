@@ -1,7 +1,8 @@
 package org.hatask.spi;
 
 /**
- * Identifies the worker that has claimed a task.
+ * Identifies the worker that has claimed a task. The lease has no expiry time of its own: it is valid as long as the
+ * worker is registered in the {@link TaskStore}.
  *
  * @param worker the id of the worker, see {@link TaskStore#register}
  * @param nodeId the id of the worker's node

@@ -3,7 +3,10 @@ package org.hatask.spi;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Normalizes the texts and times of records. They are read from a store, so they are untrusted, and they reach the log. */
+/**
+ * Normalizes the texts and times of a {@link TaskRecord} and its parts. These values are read from a store, so they are
+ * untrusted. A line break in such a text could forge a log entry.
+ */
 final class StoredValues {
 
     private static final Instant LATEST_TIME = Instant.parse("9999-12-31T23:59:59.999Z");
@@ -21,7 +24,7 @@ final class StoredValues {
     /** Returns whether the text contains no character that {@link #oneLine} would replace. */
     static boolean isOneLine(String text) {
         for (int i = 0; i < text.length(); i++) {
-            if (!isText(text.charAt(i))) {
+            if (!isPrintable(text.charAt(i))) {
                 return false;
             }
         }
@@ -34,17 +37,17 @@ final class StoredValues {
     }
 
     /** Replaces each control character with a space, and shortens a longer text with an ellipsis. */
-    static String oneLine(String text, int longest) {
-        boolean isLong = text.length() > longest;
-        StringBuilder clean = new StringBuilder(Math.min(text.length(), longest));
-        for (int i = 0; i < (isLong ? longest - 1 : text.length()); i++) {
+    static String oneLine(String text, int maxLength) {
+        boolean isLong = text.length() > maxLength;
+        StringBuilder clean = new StringBuilder(Math.min(text.length(), maxLength));
+        for (int i = 0; i < (isLong ? maxLength - 1 : text.length()); i++) {
             char c = text.charAt(i);
-            clean.append(isText(c) ? c : ' ');
+            clean.append(isPrintable(c) ? c : ' ');
         }
         return isLong ? clean.append('…').toString() : clean.toString();
     }
 
-    private static boolean isText(char c) {
+    private static boolean isPrintable(char c) {
         return switch (Character.getType(c)) {
             case Character.CONTROL,
                     Character.FORMAT,

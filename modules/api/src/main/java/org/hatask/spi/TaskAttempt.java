@@ -6,7 +6,8 @@ import org.hatask.NodeLoss;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes one attempt of a durable task. Times are truncated to milliseconds.
+ * Describes one attempt of a durable task, which is one try to execute the method on one node. Times are truncated to
+ * milliseconds.
  *
  * @param number the number of the attempt, from 1 and over the whole life of the task
  * @param nodeId the id of the executing node
@@ -15,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param endedAt when the attempt finished; null until then
  * @param end the outcome; null while the attempt runs
  * @param error the error message, or null
- * @param onNodeLoss as declared on the node of this attempt; the node that handles the loss may have another version of the task
- * @param excused whether the loss of this attempt does not count towards the poison limit, because its node was shutting down or
- *     has survived
+ * @param onNodeLoss what happens to the task if the node is lost, as declared on the node of this attempt. The value is
+ *     stored, because the node that handles the loss may run another version of the application
+ * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#POISON}),
+ *     because its node was shutting down or has survived
  */
 public record TaskAttempt(
         int number,
@@ -38,7 +40,7 @@ public record TaskAttempt(
         FAILED,
         /** The attempt exceeded the task's timeout. */
         TIMED_OUT,
-        /** The engine stopped the attempt for a shutdown, a hand-over or a lost lease. */
+        /** HA Task stopped the attempt for a shutdown, a planned change of the master or a lost lease. */
         INTERRUPTED,
         /** The node was lost before recording an outcome. */
         LOST,

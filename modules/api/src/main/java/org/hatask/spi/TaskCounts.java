@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the numbers of stored tasks.
  *
- * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#waitsForItsNextRun schedules between two runs}
+ * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#waitsForItsNextRun
+ *     schedules between two runs}
  * @param oldestDue the longest time for which a waiting task has been due, or null if no task is due
- * @param unreadable the number of quarantined records, and of open tasks that this node has no key for
+ * @param unreadable the number of corrupt records, plus the unfinished tasks for which this node has no encryption key
  */
 public record TaskCounts(
         Map<String, Map<TaskState, Long>> byTask, @Nullable Duration oldestDue, long unreadable) {
@@ -44,14 +45,14 @@ public record TaskCounts(
 
     /** Returns the counts over all names, for every state and including zeros. */
     public Map<TaskState, Long> byState() {
-        Map<TaskState, Long> all = new EnumMap<>(TaskState.class);
+        Map<TaskState, Long> totals = new EnumMap<>(TaskState.class);
         for (TaskState state : TaskState.values()) {
-            all.put(
+            totals.put(
                     state,
                     byTask.values().stream()
                             .mapToLong(counts -> counts.getOrDefault(state, 0L))
                             .sum());
         }
-        return all;
+        return totals;
     }
 }

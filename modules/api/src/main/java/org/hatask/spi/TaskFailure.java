@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes why a task failed or was parked.
+ * Describes why a task failed or was {@linkplain org.hatask.TaskState#PARKED parked}.
  *
  * @param kind the kind of failure
  * @param message a description for operators, shortened to one line of {@value #MAX_MESSAGE} characters

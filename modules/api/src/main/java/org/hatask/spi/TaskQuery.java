@@ -30,7 +30,10 @@ public record TaskQuery(
         }
     }
 
-    /** Returns whether the task belongs in the list. A dormant schedule does not, because it is not pending work. */
+    /**
+     * Returns whether the task belongs in the list. A {@linkplain TaskRecord#hasDormantSignature dormant} schedule
+     * between two runs does not, because it is not pending work.
+     */
     public boolean matches(TaskRecord candidate) {
         return !(candidate.hasDormantSignature() && candidate.waitsForItsNextRun())
                 && (task == null || task.equals(candidate.task()))
@@ -82,7 +85,9 @@ public record TaskQuery(
                             + "3f9a-d1 (milliseconds and a task id). Omit it for the first page.");
         }
 
-        /** Returns whether the task comes after this position in a list. */
+        /**
+         * Returns whether this position comes before the task in a list. Lists are descending, so such a task is older.
+         */
         boolean isBefore(TaskRecord other) {
             int order = submittedAt.compareTo(other.submittedAt());
             return order > 0 || order == 0 && id.compareTo(other.id()) > 0;

@@ -12,9 +12,14 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the stored state of a durable task. A store persists all components and calls the constructor to read a record back. A change is
- * a new record, which replaces the stored one only if that has the same {@link #version}. Times are those of the store's clock, truncated to
- * milliseconds. Arguments, checkpoint and result are opaque texts of any Unicode characters.
+ * Holds the stored state of a durable task, which is a stored call of a task method. A store persists all components
+ * and calls the constructor to read a record back. A change is a new record, which replaces the stored one only if that
+ * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments, checkpoint
+ * and result are opaque texts of any Unicode characters.
+ *
+ * <p>An <em>attempt</em> is one try to execute the method on one node. A <em>schedule</em> is a task that runs
+ * repeatedly, and each of its <em>runs</em> may need several attempts. {@link TaskStore} defines <em>worker</em> and
+ * <em>claim</em>.
  *
  * @param id the unique id of the task
  * @param version incremented by the store with every change; 0 before the submission
@@ -28,20 +33,22 @@ import org.jspecify.annotations.Nullable;
  * @param dueAt the earliest start of the next attempt
  * @param expiresAt the end of the time to live, or null; see {@link #latestStart}
  * @param maxAttempts how many attempts may fail or time out
- * @param attemptsBefore the attempts that no longer count, because an operator's retry or a new run of the schedule followed them
- * @param failures how many attempts have failed or timed out since then
- * @param nodeDeaths how many nodes have died during an attempt since then
+ * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry or a new run
+ *     of the schedule followed them
+ * @param failures how many attempts have failed or timed out after those earlier attempts
+ * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
  * @param lease the worker that has claimed the task; null unless the task is LEASED or RUNNING
  * @param cancelRequested whether the running attempt is to be cancelled
- * @param attempts the attempts, oldest first; the first and the newest, at most {@value #MAX_ATTEMPTS_KEPT}
+ * @param attempts the attempts, oldest first. Only the first attempt and the newest ones are kept, at most {@value
+ *     #MAX_ATTEMPTS_KEPT} in total
  * @param progress the latest progress text, or null
  * @param checkpoint the serialized checkpoint for the next attempt, or null
  * @param result the serialized result; null until the task has succeeded
  * @param failure why the task or its last attempt failed, or why the task was parked; null otherwise
  * @param endedAt when the state became final; null until then
- * @param failedAt when a run failed permanently or was parked; null if none did, a run for the same or a later time succeeded, or an
- *     operator dismissed the failure. Until then the failure is unresolved: the status reports it, and retention does not delete
- *     the task
+ * @param failedAt when a run failed permanently or was parked; null if none did, a run for the same or a later time
+ *     succeeded, or an operator dismissed the failure. While this time is set, the failure is <em>unresolved</em>: the
+ *     cluster status reports it, and retention does not delete the task
  * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
  */
 public record TaskRecord(
@@ -74,7 +81,10 @@ public record TaskRecord(
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
 
-    /** The prefix of the signature of a dormant schedule. No node has such a signature, so no node claims the record. */
+    /**
+     * The prefix of the signature of a {@linkplain #hasDormantSignature dormant} schedule. No node has such a
+     * signature, so no node claims the record.
+     */
     public static final String DORMANT_PREFIX = "dormant:";
 
     /** The maximum length of a progress text, in characters. */
@@ -223,12 +233,14 @@ public record TaskRecord(
      */
     public TaskRecord started(Instant now, long epoch, NodeLoss onNodeLoss) {
         require(TaskState.LEASED);
-        List<TaskAttempt> all = new ArrayList<>(attempts);
-        all.add(TaskAttempt.started(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
-        if (all.size() > MAX_ATTEMPTS_KEPT) {
-            all.remove(1);
+        List<TaskAttempt> newAttempts = new ArrayList<>(attempts);
+        newAttempts.add(
+                TaskAttempt.started(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
+        if (newAttempts.size() > MAX_ATTEMPTS_KEPT) {
+            // Drops the second attempt, because the first one is always kept.
+            newAttempts.remove(1);
         }
-        return with(version, TaskState.RUNNING, lease, all);
+        return with(version, TaskState.RUNNING, lease, newAttempts);
     }
 
     /** Returns the same record with another version. */

@@ -8,18 +8,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every decision about
- * a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking: see {@link #replace}. Test an
- * implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code ha-store-tests}.
+ * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every
+ * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
+ * see {@link #replace}. Test an implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code
+ * ha-store-tests}.
  *
- * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>worker</em> is the registration under
- * which a node, master or not, executes tasks. A worker <em>claims</em> a task to reserve the task for itself. The registration has a
- * <em>lease</em>: it expires unless the node renews it, and other workers may then take over the claimed tasks.
+ * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>schedule</em> is a
+ * task that runs repeatedly. A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
+ * worker <em>claims</em> a task to reserve the task for itself. The registration has a <em>lease</em>: it expires
+ * unless the node renews it, and other workers may then take over the claimed tasks.
  *
- * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the store does not respond
- * in reasonable time, and the effect of the call is then unknown. Any other {@link org.hatask.TaskStoreException} means that the call had
- * no effect. No argument or result is null. A record that cannot be read is left out of all results, logged once and counted in
- * {@link #counts}.
+ * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the
+ * store does not respond in reasonable time, and the effect of the call is then unknown. Any other {@link
+ * org.hatask.TaskStoreException} means that the call had no effect. No argument or result is null. A record that cannot
+ * be read is left out of all results, logged once and counted in {@link #counts}.
  */
 public interface TaskStore extends AutoCloseable {
 
@@ -31,7 +33,10 @@ public interface TaskStore extends AutoCloseable {
         return true;
     }
 
-    /** Returns whether the store encrypts the values of tasks, as {@code ha.task-store.encrypt} requires. */
+    /**
+     * Returns whether the store encrypts the application data in tasks, such as arguments and results, as {@code
+     * ha.task-store.encrypt} requires.
+     */
     default boolean encrypts() {
         return false;
     }
@@ -98,8 +103,8 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Removes the registrations whose lease has expired.
      *
-     * @param latestPlausibleTime a guard against clock jumps, not the expiry time. If the store's clock is later than this time, the
-     *     clock has jumped forward, and no registration may be removed
+     * @param latestPlausibleTime a guard against clock jumps, not the expiry time. If the store's clock is later than
+     *     this time, the clock has jumped forward. Leases then only seem expired, so no registration may be removed
      */
     void expire(Instant latestPlausibleTime);
 

@@ -12,7 +12,10 @@ import org.hatask.internal.text.Durations;
 
 /**
  * A small pool of HA Task's own connections for one purpose. Each purpose has its own pool, so that its statements
- * never wait for another purpose or for the application. Connections are opened on demand. Thread-safe; the pool has no
+ * never wait for another purpose or for the application.
+ *
+ * <p>Connections are opened on demand. If the {@link ConnectionSource} cannot open connections itself, they are
+ * <em>borrowed</em> from the application's pool, and the {@link BorrowPolicy} applies. Thread-safe; the pool has no
  * thread of its own.
  */
 public final class ConnectionPool implements AutoCloseable {
@@ -22,7 +25,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private final ConnectionSource source;
     private final int size;
-    private final BorrowPolicy kind;
+    private final BorrowPolicy borrowPolicy;
     private final LongSupplier nanoTime;
     private final Semaphore permits;
 
@@ -42,14 +45,14 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /** Creates a pool of at most {@code size} connections. */
-    public ConnectionPool(ConnectionSource source, int size, BorrowPolicy kind) {
-        this(source, size, kind, System::nanoTime);
+    public ConnectionPool(ConnectionSource source, int size, BorrowPolicy borrowPolicy) {
+        this(source, size, borrowPolicy, System::nanoTime);
     }
 
-    ConnectionPool(ConnectionSource source, int size, BorrowPolicy kind, LongSupplier nanoTime) {
+    ConnectionPool(ConnectionSource source, int size, BorrowPolicy borrowPolicy, LongSupplier nanoTime) {
         this.source = source;
         this.size = size;
-        this.kind = kind;
+        this.borrowPolicy = borrowPolicy;
         this.nanoTime = nanoTime;
         this.permits = new Semaphore(size, true);
     }
@@ -61,8 +64,9 @@ public final class ConnectionPool implements AutoCloseable {
      * @param timeout limits the wait for a free connection, and each wait for a response from the database
      */
     public <T> T execute(Duration timeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
-        int needed = kind == BorrowPolicy.RESERVED && source.borrowsFromApplication() ? size : 1;
-        DedicatedConnection connection = acquire(needed, timeout);
+        // Taking all permits limits the pool to one borrowed connection.
+        int permitCount = borrowPolicy == BorrowPolicy.RESERVED && source.borrowsFromApplication() ? size : 1;
+        DedicatedConnection connection = acquire(permitCount, timeout);
         boolean reusable = false;
         try {
             connection.setNetworkTimeout(timeout);
@@ -70,13 +74,14 @@ public final class ConnectionPool implements AutoCloseable {
             reusable = true;
             return result;
         } catch (SQLException e) {
+            // These errors concern only the statement, so the connection is intact.
             reusable = SqlStates.isRolledBack(e) || SqlStates.isDataError(e) || SqlStates.isStatementTimeout(e);
             throw e;
         } finally {
             try {
                 release(connection, reusable && !connection.isClosed());
             } finally {
-                permits.release(needed);
+                permits.release(permitCount);
             }
         }
     }
@@ -86,11 +91,12 @@ public final class ConnectionPool implements AutoCloseable {
         return source.borrowsFromApplication();
     }
 
-    private DedicatedConnection acquire(int needed, Duration timeout) throws SQLException {
+    private DedicatedConnection acquire(int permitCount, Duration timeout) throws SQLException {
+        // The interrupt flag is cleared here and restored below.
         // A task that was interrupted earlier must still be able to clean up.
         boolean interrupted = Thread.interrupted();
         try {
-            if (!permits.tryAcquire(needed, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (!permits.tryAcquire(permitCount, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new SQLTransientConnectionException(
                         "All " + size + " connections that HA Task reserves for this kind of statement were busy for "
                                 + Durations.format(timeout),
@@ -99,7 +105,7 @@ public final class ConnectionPool implements AutoCloseable {
             try {
                 return idleOrNew();
             } catch (SQLException | InterruptedException | RuntimeException | Error e) {
-                permits.release(needed);
+                permits.release(permitCount);
                 throw e;
             }
         } catch (InterruptedException e) {
@@ -131,15 +137,16 @@ public final class ConnectionPool implements AutoCloseable {
             for (IdleConnection other = idleConnections.poll(); other != null; other = idleConnections.poll()) {
                 other.connection().discard();
             }
-        } else if (source.borrowsFromApplication() && (kind == BorrowPolicy.ON_DEMAND || !idleConnections.isEmpty())) {
+        } else if (source.borrowsFromApplication()
+                && (borrowPolicy == BorrowPolicy.ON_DEMAND || !idleConnections.isEmpty())) {
             connection.close();
         } else {
             idleConnections.addFirst(new IdleConnection(connection, nanoTime.getAsLong()));
-            closeSpare();
+            closeUnneeded();
         }
     }
 
-    private void closeSpare() {
+    private void closeUnneeded() {
         for (IdleConnection spare : idleConnections) {
             if ((closed || isIdleFor(spare, CLOSE_SPARE_AFTER)) && idleConnections.remove(spare)) {
                 spare.connection().close();
@@ -158,6 +165,6 @@ public final class ConnectionPool implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        closeSpare();
+        closeUnneeded();
     }
 }

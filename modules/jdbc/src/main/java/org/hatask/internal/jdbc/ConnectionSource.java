@@ -19,9 +19,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Opens HA Task's own connections to the database of an application's data source. If the data source is a HikariCP pool, the
- * connections are opened with the pool's settings and do not count towards its size. The settings of other data sources are unknown,
- * so their connections are borrowed. Thread-safe.
+ * Opens HA Task's own connections to the database of an application's data source. With its own connections, HA Task
+ * keeps working while the application's pool is exhausted. If the data source is a HikariCP pool, the connections are
+ * opened with the pool's settings and do not count towards its size. The settings of other data sources are unknown, so
+ * their connections are <em>borrowed</em>: taken from the data source in the usual way. Thread-safe.
  */
 public final class ConnectionSource {
 
@@ -53,7 +54,7 @@ public final class ConnectionSource {
 
     /**
      * Opens a connection on a new thread. The extra thread bounds the wait for an unresponsive server, and hides the
-     * caller's transaction and routing key from the data source.
+     * caller's thread-local state from the data source: its transaction, and the lookup key of a routing data source.
      */
     DedicatedConnection open() throws SQLException, InterruptedException {
         CompletableFuture<DedicatedConnection> opened = new CompletableFuture<>();

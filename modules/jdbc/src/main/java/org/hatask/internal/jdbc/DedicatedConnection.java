@@ -23,8 +23,8 @@ public final class DedicatedConnection {
     private static final int VALIDATION_SECONDS = 2;
 
     /**
-     * The idle timeout of a transaction. The value is shorter than the default worker lease, so that a frozen worker's
-     * locks are released before its tasks are taken over.
+     * The idle timeout of a transaction. The value is shorter than the default worker lease, so that the locks of a
+     * paused node are released before other nodes take over its tasks.
      */
     private static final int IDLE_SECONDS = 10;
 
@@ -34,11 +34,14 @@ public final class DedicatedConnection {
     private final Database database;
 
     /** Restores the driver's settings, last change first, before a borrowed connection returns to its pool. */
-    private final Deque<SqlCallback.Action> changes = new ArrayDeque<>();
+    private final Deque<SqlCallback.Action> settingRestorers = new ArrayDeque<>();
 
     private long plansDiscardedNanos = System.nanoTime();
     private boolean readCommitted;
+
+    /** The original {@code wait_timeout} of a MySQL session, which is restored after each transaction. */
     private long waitTimeoutSeconds;
+
     private boolean supportsNetworkTimeout = true;
 
     private DedicatedConnection(Connection connection, Database database) {
@@ -49,9 +52,9 @@ public final class DedicatedConnection {
     /** Wraps the connection and takes ownership. Closes the connection on failure. */
     static DedicatedConnection of(Connection connection) throws SQLException {
         try {
-            DedicatedConnection own = new DedicatedConnection(connection, Database.of(connection));
-            own.prepare();
-            return own;
+            DedicatedConnection dedicated = new DedicatedConnection(connection, Database.of(connection));
+            dedicated.prepare();
+            return dedicated;
         } catch (SQLException | RuntimeException e) {
             connection.close();
             throw e;
@@ -61,7 +64,7 @@ public final class DedicatedConnection {
     private void prepare() throws SQLException {
         if (!connection.getAutoCommit()) {
             connection.setAutoCommit(true);
-            changes.push(() -> connection.setAutoCommit(false));
+            settingRestorers.push(() -> connection.setAutoCommit(false));
         }
         if (database == Database.MYSQL) {
             try (Statement statement = connection.createStatement();
@@ -75,13 +78,13 @@ public final class DedicatedConnection {
         if (!readCommitted && database == Database.H2) {
             // H2 has no isolation level for a single transaction, and no proxy that shares its sessions.
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-            changes.push(() -> connection.setTransactionIsolation(isolation));
+            settingRestorers.push(() -> connection.setTransactionIsolation(isolation));
             readCommitted = true;
         }
         try {
             int timeout = connection.getNetworkTimeout();
             connection.setNetworkTimeout(Runnable::run, timeout);
-            changes.push(() -> connection.setNetworkTimeout(Runnable::run, timeout));
+            settingRestorers.push(() -> connection.setNetworkTimeout(Runnable::run, timeout));
         } catch (SQLFeatureNotSupportedException | AbstractMethodError e) {
             log.debug("The JDBC driver does not support a network timeout", e);
             supportsNetworkTimeout = false;
@@ -138,8 +141,8 @@ public final class DedicatedConnection {
     /**
      * Makes PostgreSQL replan this session's prepared statements, at most every two seconds. The best plan for an
      * almost empty table reads the whole table. PostgreSQL would keep that plan while thousands of rows arrive, until
-     * the table is analyzed a minute or more later. Do not call this method on a borrowed connection, whose plans also
-     * belong to the application.
+     * the table is analyzed a minute or more later. Do not call this method on a connection that is borrowed from the
+     * application's pool, whose plans also belong to the application.
      */
     public void discardOldPlans() throws SQLException {
         if (database == Database.POSTGRESQL && System.nanoTime() - plansDiscardedNanos >= PLAN_LIFETIME.toNanos()) {
@@ -196,8 +199,8 @@ public final class DedicatedConnection {
 
     void close() {
         try (connection) {
-            while (!changes.isEmpty()) {
-                changes.pop().run();
+            while (!settingRestorers.isEmpty()) {
+                settingRestorers.pop().run();
             }
         } catch (SQLException | RuntimeException e) {
             log.debug("Closing a connection failed", e);

@@ -16,14 +16,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Opens connections with the settings of a HikariCP pool, without using the pool. Thread-safe. */
+/**
+ * Opens connections with the settings of a HikariCP pool, without using the pool. HA Task can thus reach the
+ * application's database while that pool is exhausted. Thread-safe.
+ */
 final class HikariConnector {
 
-    /** Null before HikariCP 7, which introduced this method. */
+    /** The getter of the pool's credentials provider. Null before HikariCP 7, which introduced the getter. */
     private static final @Nullable Method CREDENTIALS_PROVIDER =
             ClassUtils.getMethodIfAvailable(HikariConfig.class, "getCredentialsProvider");
 
     private final HikariDataSource pool;
+
+    /** The unpooled data source from which the pool gets its connections. */
     private final DataSource driver;
 
     private HikariConnector(HikariDataSource pool, DataSource driver) {

@@ -17,9 +17,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.io.ClassPathResource;
 
 /**
- * Creates and checks the tables of one component, as defined by the component's SQL script. Runs only the statements
- * whose table, index or version row is missing. In PostgreSQL, even {@code CREATE INDEX IF NOT EXISTS} waits for all
- * open transactions on the table, and blocks all later ones.
+ * Creates and checks the tables of one component (the coordination store, the task store or the fence), as defined by
+ * the component's SQL script. Runs only the statements whose table, index or version row is missing, because in
+ * PostgreSQL even {@code CREATE INDEX IF NOT EXISTS} waits for all open transactions on the table, and blocks all later
+ * ones. A <em>version row</em> records which version of the script was applied.
  *
  * @param folder the class path folder of the scripts; applications refer to this folder in their migrations
  * @param defaultTable the name of the main table in the scripts, which is also the prefix of the other names
@@ -34,8 +35,8 @@ public record Schema(String folder, String defaultTable, String table) {
     private static final Pattern VERSION = Pattern.compile("INSERT INTO (\\S+) \\(version\\) SELECT (\\d+)");
 
     /**
-     * Nodes that start together can make each other's attempts fail. After each such failure, fewer objects are
-     * missing.
+     * The maximum number of attempts to create the tables. Nodes that start together can make each other's attempts
+     * fail. After each such failure, fewer objects are missing.
      */
     private static final int ATTEMPTS = 10;
 
@@ -77,7 +78,7 @@ public record Schema(String folder, String defaultTable, String table) {
      *
      * @param create whether to create missing objects; in H2 they are always created
      * @param probes queries that fail unless the tables have the expected columns
-     * @throws SQLException with a state of class 42 if the tables are missing or have another version
+     * @throws SQLException with an SQL state that starts with 42 if the tables are missing or have another version
      */
     public void ensure(DedicatedConnection connection, boolean create, List<String> probes) throws SQLException {
         List<String> statements = Pattern.compile(";")
@@ -87,6 +88,7 @@ public record Schema(String folder, String defaultTable, String table) {
                 .toList();
         boolean mayCreate = create || connection.database() == Database.H2;
         List<String> missing = missing(connection, statements);
+        // Repeats while a table or the version row is missing. If only indexes are missing, they are added below.
         for (int attempt = 1; !missing.stream().allMatch(Schema::isIndex); attempt++) {
             if (!mayCreate) {
                 throw new SQLException(describe(missing), "42S02");
@@ -211,7 +213,7 @@ public record Schema(String folder, String defaultTable, String table) {
     }
 
     private static void run(DedicatedConnection connection, List<String> statements) throws SQLException {
-        connection.inTransaction(same -> {
+        connection.inTransaction(ignored -> {
             if (connection.database() == Database.POSTGRESQL) {
                 execute(connection.jdbc(), "SET LOCAL lock_timeout = '" + LOCK_TIMEOUT + "'");
             }

@@ -3,7 +3,8 @@ package org.hatask.internal.jdbc;
 import java.sql.SQLException;
 
 /**
- * Works with a connection, a session or a row. The callback must not keep a reference to the resource.
+ * A function that works with a connection, a session or a row, and may throw {@link SQLException}. The callback must
+ * not keep a reference to the resource.
  *
  * @param <R> the database resource
  * @param <T> the result

@@ -41,8 +41,8 @@ import org.springframework.util.ReflectionUtils;
  * #nullable} for a value that may be null.
  *
  * @param timeoutSeconds the timeout of each statement; 0 keeps the connection's default
- * @param cachePlans false to make PostgreSQL plan every execution, where {@link DedicatedConnection#discardOldPlans} is
- *     not allowed
+ * @param cachePlans false to make PostgreSQL plan every execution, which avoids outdated plans on the application's
+ *     connections, where {@link DedicatedConnection#discardOldPlans} is not allowed
  */
 public record SqlSession(Connection connection, SqlDialect dialect, int timeoutSeconds, boolean cachePlans) {
 
@@ -50,13 +50,17 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
     public static final int MAX_LIST = 512;
 
     /**
-     * The key under which a statement's connection is bound to the thread. This data source never opens a connection.
+     * A dummy data source. Spring's template looks up its connection by data source, so a statement's connection is
+     * bound to the thread under this key. This data source never opens a connection.
      */
-    private static final DataSource BOUND = new SingleConnectionDataSource();
+    private static final DataSource BINDING_KEY = new SingleConnectionDataSource();
 
     private static final NamedParameterJdbcTemplate JDBC = new NamedParameterJdbcTemplate(new BoundTemplate());
 
-    /** Null if the application does not have PostgreSQL's driver. */
+    /**
+     * The driver method that sets after how many executions a statement is prepared on the server; 0 means never. Null
+     * if the application does not have PostgreSQL's driver.
+     */
     private static final @Nullable Method SET_PREPARE_THRESHOLD = ClassUtils.isPresent(
                     "org.postgresql.PGStatement", SqlSession.class.getClassLoader())
             ? ClassUtils.getMethod(
@@ -158,7 +162,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
      */
     private <T> T execute(String template, boolean batch, Function<String, T> call) throws SQLException {
         String sql = dialect.sql(template);
-        TransactionSynchronizationManager.bindResource(BOUND, new Binding(this, sql, batch));
+        TransactionSynchronizationManager.bindResource(BINDING_KEY, new Binding(this, sql, batch));
         try {
             return call.apply(sql);
         } catch (UncategorizedSQLException e) {
@@ -168,7 +172,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
                     ? cause.getNextException()
                     : cause;
         } finally {
-            TransactionSynchronizationManager.unbindResource(BOUND);
+            TransactionSynchronizationManager.unbindResource(BINDING_KEY);
         }
     }
 
@@ -176,20 +180,20 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
     private static final class Binding extends ConnectionHolder {
 
         private final SqlSession session;
-        private final boolean timed;
+        private final boolean hasTimeout;
         private final boolean replanned;
 
         Binding(SqlSession session, String sql, boolean batch) {
             super(session.connection());
             this.session = session;
             // MariaDB's driver sends a timeout as a prefix of the statement, which its bulk protocol rejects.
-            timed = session.timeoutSeconds() > 0 && !(batch && session.database() == Database.MYSQL);
+            hasTimeout = session.timeoutSeconds() > 0 && !(batch && session.database() == Database.MYSQL);
             // An insert has only one possible plan.
             replanned = session.database() == Database.POSTGRESQL && !session.cachePlans() && !sql.startsWith("INSERT");
         }
 
         void configure(Statement statement) throws SQLException {
-            if (timed) {
+            if (hasTimeout) {
                 session.database().setTimeout(statement, session.timeoutSeconds());
             }
             Method method = SET_PREPARE_THRESHOLD;
@@ -200,15 +204,19 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         }
     }
 
+    /**
+     * Applies the settings of the thread's {@link Binding}, and wraps every SQL error in the one exception type that
+     * {@code execute} unwraps.
+     */
     private static final class BoundTemplate extends JdbcTemplate {
 
         BoundTemplate() {
-            super(BOUND);
+            super(BINDING_KEY);
         }
 
         @Override
         protected void applyStatementSettings(Statement statement) throws SQLException {
-            ((Binding) Objects.requireNonNull(TransactionSynchronizationManager.getResource(BOUND)))
+            ((Binding) Objects.requireNonNull(TransactionSynchronizationManager.getResource(BINDING_KEY)))
                     .configure(statement);
         }
 

@@ -7,8 +7,11 @@ import java.util.Set;
 import org.hatask.internal.coordination.StoreContents;
 
 /**
- * The statements on the cluster table and the session table, for one cluster and one node. Every method runs one
- * statement in auto-commit mode, so that a paused or stopped node never holds a row lock.
+ * The SQL statements of {@link JdbcCoordinationStore}, for one cluster and one node. The cluster table has one row per
+ * cluster, with all coordination records and a <em>revision</em> that changes with them. The session table has one row
+ * per <em>session</em>, which shows that a node is alive and expires unless the node renews it.
+ *
+ * <p>Every method runs one statement in auto-commit mode, so that a paused or stopped node never holds a row lock.
  */
 interface CoordinationTables {
 
@@ -17,7 +20,8 @@ interface CoordinationTables {
      *
      * @param heartbeatAt the time of the master's last heartbeat
      * @param now the database's current time
-     * @param sessions the sum of the ids of all sessions
+     * @param sessions the sum of the ids of all sessions. Ids are random, so the sum changes when sessions are added or
+     *     removed
      * @param expired the number of expired sessions
      */
     record VersionProbe(long revision, Instant heartbeatAt, Instant now, long sessions, int expired) {}
@@ -25,6 +29,7 @@ interface CoordinationTables {
     /** Reads the summary. Returns empty if the cluster has no row yet. */
     Optional<VersionProbe> probeVersion() throws SQLException;
 
+    /** Reads all records with their revision. Returns empty if the cluster has no row yet. */
     Optional<StoreContents> contents() throws SQLException;
 
     /** Returns the ids of all sessions of the cluster. */

@@ -8,9 +8,10 @@ import org.hatask.internal.jdbc.Schema;
  *
  * @param cluster the cluster name; nodes with the same cluster name and the same database form a cluster
  * @param nodeId the id of this node, which is written to the session table for diagnostics
- * @param dataSourceName the name of the data source in messages
- * @param address the address of the database in messages
- * @param table the name of the cluster table, optionally with a schema; also the prefix of the other table names
+ * @param dataSourceName the name of the data source, for log and error messages
+ * @param address the address of the database, for log and error messages
+ * @param table the name of the cluster table, optionally as {@code schema.table}; also the prefix of the other table
+ *     names
  * @param sessionTimeout the time after which a session expires unless its node renews the session
  * @param createTables whether to create missing tables; in H2 they are always created
  */
@@ -32,7 +33,7 @@ public record JdbcCoordinationSettings(
      */
     public static final Duration MIN_SESSION = Duration.ofSeconds(2);
 
-    /** Returns the schema of the coordination tables. */
+    /** Returns the definition of the coordination tables, which can create and check them. */
     public Schema schema() {
         return new Schema("org/hatask/coordination/jdbc", DEFAULT_TABLE, table);
     }

@@ -44,22 +44,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the coordination {@link Store} on a relational database.
+ * Implements the coordination {@link Store} on a relational database. The nodes use this store to register as members
+ * and to elect the master. Its data are <em>records</em>: small values under paths, as in ZooKeeper.
  *
  * <p>All records of a cluster are stored in one row, which is replaced with a compare-and-set on its revision. Every
  * change is therefore one statement, and a paused or stopped node never holds a lock.
  *
- * <p>A session is a row that its node renews. When a session has expired by the database's clock, the first node that
- * notices deletes the row. All nodes then ignore the records that the session owned.
+ * <p>A <em>session</em> is here not a JDBC connection, but a row that its node renews to show that the node is alive.
+ * When a session has expired by the database's clock, the first node that notices deletes the row. All nodes then
+ * ignore the records that the session owned.
  *
  * <p>The store polls for changes. The interval is short after a change and grows while nothing changes.
  *
- * <p>One thread, the loop, owns all state. One statement runs at a time, on a connection that only this store uses.
+ * <p>One thread, the {@link Loop}, owns all state. Statements run on a second thread, one at a time and on a connection
+ * that only this store uses.
  */
 public final class JdbcCoordinationStore implements Store, Coordination {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcCoordinationStore.class);
-    private static final String PROBLEM = "database";
+    private static final String PROBLEM_KEY = "database";
 
     private static final Duration MIN_POLL_DELAY = Duration.ofMillis(50);
     private static final Duration MAX_POLL_DELAY = Duration.ofMillis(500);
@@ -93,9 +96,11 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     private final RandomGenerator random;
     private final StorePaths paths;
     private final CoordinationProblems problems;
-    private final ContentsWatcher watches;
+    private final ContentsWatcher watcher;
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
-    private volatile ConnectionStatus condition;
+    private volatile ConnectionStatus connectionStatus;
+
+    /** The connected session, or null while the store is not connected. */
     private volatile @Nullable JdbcSession session;
 
     // Only the loop accesses the following fields.
@@ -104,12 +109,16 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     private @Nullable JdbcSession lastSession;
 
     /** Completes when the most recently queued request has finished. */
-    private CompletableFuture<?> requests = completedFuture(null);
+    private CompletableFuture<?> lastRequest = completedFuture(null);
 
+    /** The ids of the sessions of all nodes, as last read. */
     private Set<Long> sessions = Set.of();
+
+    /** The time of the master's last heartbeat, as last read. */
     private Instant heartbeatAt = Instant.EPOCH;
-    private Instant clock = Instant.EPOCH;
-    private long clockNanos;
+
+    private Instant databaseTime = Instant.EPOCH;
+    private long databaseTimeReadNanos;
     private Duration pollDelay = MIN_POLL_DELAY;
     private Duration retryDelay = MIN_RETRY_DELAY;
 
@@ -125,7 +134,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     public static JdbcCoordinationStore create(DataSource dataSource, JdbcCoordinationSettings settings) {
         JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource, settings);
         SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
-        SingleThreadLoop statements = new SingleThreadLoop("ha-coordination-jdbc");
+        SingleThreadLoop statementThread = new SingleThreadLoop("ha-coordination-jdbc");
         try {
             tables.checkTables();
         } catch (SQLException e) {
@@ -139,7 +148,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             @Override
             public <T> CompletableFuture<T> execute(SqlCallback<CoordinationTables, T> callback) {
                 CompletableFuture<T> response = new CompletableFuture<>();
-                statements.execute(() -> {
+                statementThread.execute(() -> {
                     try {
                         T value = callback.run(tables);
                         HeapGuard.awaitAvailable();
@@ -158,7 +167,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         };
         return new JdbcCoordinationStore(settings, loop, executor, new SecureRandom(), () -> {
             loop.close();
-            statements.close();
+            statementThread.close();
             tables.close();
         });
     }
@@ -177,8 +186,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         this.cleanup = cleanup;
         this.paths = new StorePaths(settings.cluster());
         this.problems = new CoordinationProblems(settings.cluster(), loop::nanoTime);
-        this.watches = new ContentsWatcher(loop);
-        this.condition = new ConnectionStatus(Connectivity.CONNECTING, loop.now());
+        this.watcher = new ContentsWatcher(loop);
+        this.connectionStatus = new ConnectionStatus(Connectivity.CONNECTING, loop.now());
     }
 
     /** Starts to connect. Returns immediately, even if the database is unreachable. */
@@ -193,6 +202,10 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     // Session
 
+    /**
+     * Renews the previous session, or opens a new session if there is none. Retries with a growing delay until
+     * connected.
+     */
     private void connect() {
         if (closed || connecting || session != null) {
             return;
@@ -209,8 +222,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                     tables.openSession(next.id());
                     return true;
                 })
-                .thenCompose(renewedOk -> {
-                    if (!renewedOk) {
+                .thenCompose(sessionExists -> {
+                    if (!sessionExists) {
                         onSessionLost();
                         return completedFuture(false);
                     }
@@ -248,12 +261,12 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 "[{}] Connected to the database at {} after {}",
                 settings.cluster(),
                 settings.address(),
-                Durations.format(Duration.between(condition.since(), loop.now())));
+                Durations.format(Duration.between(connectionStatus.since(), loop.now())));
         retryDelay = MIN_RETRY_DELAY;
         pollDelay = MIN_POLL_DELAY;
-        problems.clear(PROBLEM);
+        problems.clear(PROBLEM_KEY);
         session = current;
-        condition = new ConnectionStatus(Connectivity.CONNECTED, loop.now());
+        connectionStatus = new ConnectionStatus(Connectivity.CONNECTED, loop.now());
         listeners.forEach(listener -> listener.onConnected(current));
         return true;
     }
@@ -261,12 +274,12 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     private void onStatementFailed(Throwable error) {
         String text = "a coordination statement failed in the database at " + settings.address() + " (data source "
                 + settings.dataSourceName() + "): " + error.getMessage();
-        if (problems.show(PROBLEM, text)) {
+        if (problems.show(PROBLEM_KEY, text)) {
             log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text);
         }
         if (session != null) {
             session = null;
-            condition = new ConnectionStatus(Connectivity.SUSPENDED, loop.now());
+            connectionStatus = new ConnectionStatus(Connectivity.SUSPENDED, loop.now());
             listeners.forEach(SessionListener::onInterrupted);
             connect();
         }
@@ -279,7 +292,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 settings.cluster());
         lastSession = null;
         session = null;
-        condition = new ConnectionStatus(Connectivity.LOST, loop.now());
+        connectionStatus = new ConnectionStatus(Connectivity.LOST, loop.now());
         listeners.forEach(SessionListener::onInterrupted);
         listeners.forEach(SessionListener::onSessionLost);
     }
@@ -312,8 +325,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 return reload().thenCompose(created -> refresh());
             }
             heartbeatAt = probe.heartbeatAt();
-            clock = probe.now();
-            clockNanos = loop.nanoTime();
+            databaseTime = probe.now();
+            databaseTimeReadNanos = loop.nanoTime();
             if (probe.expired() > 0) {
                 return execute(tables -> {
                             tables.deleteExpiredSessions();
@@ -321,10 +334,10 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                         })
                         .thenCompose(expired -> reload());
             }
-            boolean same = probe.revision() == watches.contents().revision()
+            boolean unchanged = probe.revision() == watcher.contents().revision()
                     && probe.sessions()
                             == sessions.stream().mapToLong(Long::longValue).sum();
-            return same ? COMPLETED_TRUE : reload();
+            return unchanged ? COMPLETED_TRUE : reload();
         });
     }
 
@@ -343,11 +356,11 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                         })
                         .thenCompose(created -> reload());
             }
-            return execute(CoordinationTables::sessions).thenApply(alive -> {
-                sessions = alive;
-                updateCache(contents.retainSessions(alive));
+            return execute(CoordinationTables::sessions).thenApply(liveSessions -> {
+                sessions = liveSessions;
+                updateCache(contents.retainSessions(liveSessions));
                 JdbcSession current = session;
-                if (current != null && !alive.contains(current.id())) {
+                if (current != null && !liveSessions.contains(current.id())) {
                     onSessionLost();
                     connect();
                 }
@@ -357,18 +370,18 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     }
 
     private void updateCache(StoreContents contents) {
-        if (watches.update(contents)) {
+        if (watcher.update(contents)) {
             pollDelay = MIN_POLL_DELAY;
         }
     }
 
     private long nextRevision() {
-        return watches.contents().revision() + 1 + random.nextInt(MAX_REVISION_STEP);
+        return watcher.contents().revision() + 1 + random.nextInt(MAX_REVISION_STEP);
     }
 
     /** Returns the estimated current time of the database. */
     private Instant now() {
-        return clock.plusNanos(loop.nanoTime() - clockNanos);
+        return databaseTime.plusNanos(loop.nanoTime() - databaseTimeReadNanos);
     }
 
     private void poll() {
@@ -390,8 +403,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
             return COMPLETED_TRUE;
         }
         long sentNanos = loop.nanoTime();
-        return execute(tables -> tables.renewSession(current.id())).thenCompose(renewedOk -> {
-            if (renewedOk) {
+        return execute(tables -> tables.renewSession(current.id())).thenCompose(sessionExists -> {
+            if (sessionExists) {
                 current.recordRenewal(sentNanos);
                 return COMPLETED_TRUE;
             }
@@ -413,11 +426,11 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                     + settings.address()
                     + " hangs or accepts no connection, or a pooler such as PgBouncer has no free server "
                     + "connection. A master whose session cannot be renewed stops its tasks";
-            if (problems.show(PROBLEM, text)) {
+            if (problems.show(PROBLEM_KEY, text)) {
                 log.warn("[{}] Coordination is waiting for the database: {}", settings.cluster(), text);
             }
         } else if (session != null) {
-            problems.clear(PROBLEM);
+            problems.clear(PROBLEM_KEY);
         }
         loop.schedule(threshold, this::checkResponsiveness);
     }
@@ -433,7 +446,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     private <T extends @Nullable Object> CompletableFuture<T> request(
             JdbcSession requester, Supplier<CompletableFuture<T>> request, Supplier<T> fallback) {
         CompletableFuture<T> response = new CompletableFuture<>();
-        Runnable enqueue = () -> requests = requests.handle((done, error) -> true)
+        Runnable enqueue = () -> lastRequest = lastRequest
+                .handle((done, error) -> true)
                 .thenCompose(next -> session == requester ? renewIfDue(requester) : COMPLETED_TRUE)
                 .thenCompose(next -> session == requester ? request.get() : completedFuture(fallback.get()))
                 .handle((value, error) ->
@@ -447,6 +461,10 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         return response;
     }
 
+    /**
+     * Returns the response for a request that failed or could not be sent. The index -1 means that no single write is
+     * the cause.
+     */
     private StoreResponse failureResponse(JdbcSession requester) {
         return requester == lastSession
                 ? StoreResponse.failure(ResultCode.UNKNOWN, -1, "no response from the database")
@@ -466,9 +484,12 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         if (session != requester) {
             return completedFuture(failureResponse(requester));
         }
-        StoreContents before = watches.contents();
+        StoreContents before = watcher.contents();
         ApplyResult outcome = before.apply(writes, requester.id(), nextRevision(), now());
+        // "Touched" means that the writes are only a heartbeat of the master.
         boolean changesNothing = !outcome.modified() && !outcome.touched();
+        // No statement will check this result, and the cache may be outdated. So the writes are applied again after a
+        // refresh.
         if (changesNothing && !fresh) {
             return refresh().thenCompose(read -> write(requester, writes, true));
         } else if (changesNothing) {
@@ -505,8 +526,12 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 () -> failureResponse(requester));
     }
 
+    /**
+     * Returns a cached record. A heartbeat updates only its own column and not the records, so the time of the last
+     * heartbeat is merged into the master's lease record here.
+     */
     private @Nullable StoreRecord read(String path) {
-        StoreRecord entry = watches.contents().get(path);
+        StoreRecord entry = watcher.contents().get(path);
         return entry == null || !path.equals(paths.lease()) || !heartbeatAt.isAfter(entry.changedAt())
                 ? entry
                 : new StoreRecord(path, entry.value(), entry.version(), entry.owner(), entry.revision(), heartbeatAt);
@@ -517,13 +542,13 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         return request(
                 requester,
                 () -> refresh().thenApply(read -> {
-                    if (watches.contents().get(path) == null) {
+                    if (watcher.contents().get(path) == null) {
                         return null;
                     }
                     if (changed != null) {
-                        watches.watchChildren(path, changed);
+                        watcher.watchChildren(path, changed);
                     }
-                    return watches.contents().below(path).stream()
+                    return watcher.contents().below(path).stream()
                             .map(entry -> entry.path().substring(path.length() + 1))
                             .toList();
                 }),
@@ -534,7 +559,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         var unused = request(
                 requester,
                 () -> refresh().thenApply(read -> {
-                    watches.watchDeletion(path, ended);
+                    watcher.watchDeletion(path, ended);
                     return true;
                 }),
                 () -> false);
@@ -549,7 +574,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     private CompletableFuture<StoreResponse> createMissingNow(JdbcSession requester, List<String> requestedPaths) {
         List<StoreWrite> missing = requestedPaths.stream()
-                .filter(path -> watches.contents().get(path) == null)
+                .filter(path -> watcher.contents().get(path) == null)
                 .map(path -> StoreWrite.create(path, new byte[0]))
                 .toList();
         return missing.isEmpty()
@@ -609,7 +634,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     @Override
     public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return watches.localCopy(path, below, filled, changed);
+        return watcher.localCopy(path, below, filled, changed);
     }
 
     @Override
@@ -624,13 +649,13 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     @Override
     public CoordinationStatus status() {
-        ConnectionStatus now = condition;
+        ConnectionStatus now = connectionStatus;
         return new CoordinationStatus(
                 now.state(), now.since(), settings.address(), sessionTimeout(), problems.summary());
     }
 
     /**
-     * Deletes the session, so that the other nodes remove this node's ephemeral records without waiting for the
+     * Deletes the session, so that the other nodes remove the records that the session owns without waiting for the
      * timeout.
      */
     CompletableFuture<?> closeSession() {

@@ -22,7 +22,11 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the coordination statements on one dedicated connection. Used by one thread at a time. */
+/**
+ * Runs the statements of {@link CoordinationTables} on one dedicated connection. The statements are {@linkplain
+ * SqlDialect templates}. The column {@code signed_at} holds the time of the master's last heartbeat. Used by one thread
+ * at a time.
+ */
 final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable {
 
     private static final Duration NETWORK_TIMEOUT_MARGIN = Duration.ofSeconds(1);
@@ -88,9 +92,9 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
 
     /** Runs a statement with the given parameters and {@code cluster}. Returns whether a row was changed. */
     private boolean update(String sql, Map<String, ?> parameters) throws SQLException {
-        Map<String, Object> all = new HashMap<>(parameters);
-        all.put("cluster", settings.cluster());
-        return run(session -> session.update(sql, all)) > 0;
+        Map<String, Object> allParameters = new HashMap<>(parameters);
+        allParameters.put("cluster", settings.cluster());
+        return run(session -> session.update(sql, allParameters)) > 0;
     }
 
     /**
@@ -147,6 +151,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
         try {
             update(sql, Map.of("revision", first.revision(), "records", RecordsJson.write(first)));
         } catch (SQLException e) {
+            // Without a clause that skips duplicates, a constraint violation means that another node was faster.
             if (database().ignoresDuplicates() || !SqlStates.isConstraintViolation(e)) {
                 throw e;
             }

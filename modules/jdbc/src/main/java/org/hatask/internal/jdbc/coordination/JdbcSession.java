@@ -9,9 +9,14 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session of the {@link JdbcCoordinationStore}, which is one row of the session table. The database restarts the timeout no
- * earlier than this node sent the renewal. The session is therefore valid for the timeout after that moment, minus a
- * tenth for clock drift. The store's loop writes the state, and any thread may read the state.
+ * A session of the {@link JdbcCoordinationStore}, which is one row of the session table. The row shows that this node
+ * is alive, and expires unless the node renews it.
+ *
+ * <p>The database restarts the timeout when a renewal arrives, which is never before this node sent the renewal.
+ * Counted from the sending, the session is therefore valid for at least the timeout. A tenth is subtracted for clock
+ * drift.
+ *
+ * <p>Only the store's event loop thread writes the renewal time, and any thread may read it.
  */
 final class JdbcSession implements StoreSession {
 

@@ -11,7 +11,10 @@ import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts all records of a cluster to and from the JSON text that is stored in the cluster's row. */
+/**
+ * Converts the coordination records of a cluster to and from JSON. {@link JdbcCoordinationStore} keeps all of them as
+ * one text in one table row.
+ */
 final class RecordsJson {
 
     private static final Logger log = LoggerFactory.getLogger(RecordsJson.class);

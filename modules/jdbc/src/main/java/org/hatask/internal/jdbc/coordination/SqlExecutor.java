@@ -3,7 +3,10 @@ package org.hatask.internal.jdbc.coordination;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.jdbc.SqlCallback;
 
-/** Runs the coordination statements asynchronously, one at a time. */
+/**
+ * Runs the coordination statements asynchronously, one at a time, so that the event loop of {@link
+ * JdbcCoordinationStore} never waits for the database.
+ */
 interface SqlExecutor {
 
     /**

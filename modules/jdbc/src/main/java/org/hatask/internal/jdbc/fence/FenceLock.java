@@ -21,9 +21,10 @@ import org.hatask.internal.jdbc.fence.LockState.Held;
 /**
  * Runs the SQL for the row lock of one fence. An instance is used by one thread.
  *
- * <p>A <em>fence</em> is a table row that stores the highest epoch of any master that has written. A transaction
- * <em>passes</em> the fence by storing its epoch in the row, which fails if the row has a higher epoch. The
- * transaction, called a <em>writer</em>, then holds the row lock until it ends. A frozen former master can therefore
+ * <p>An <em>epoch</em> is a number that increases with every new master. A <em>fence</em> is a table row that stores
+ * the highest epoch of any master that has written. A transaction <em>passes</em> the fence by storing its epoch in the
+ * row, which fails if the row has a higher epoch. The transaction, called a <em>writer</em>, then holds the row lock
+ * until it ends. A former master that is <em>frozen</em> (paused, for example by garbage collection) can therefore
  * block the new master.
  *
  * <p>The new master may terminate the blocking transaction only if that transaction has an older epoch. Every statement
@@ -152,6 +153,7 @@ final class FenceLock {
             return terminate(stale, passes);
         }
         // Other transactions cannot see a row that is being inserted.
+        // With SKIP LOCKED, a committed row is missing from the result only if the row is locked.
         boolean locked = committed.isEmpty()
                 ? !writers.isEmpty()
                 : read(Connection.TRANSACTION_READ_COMMITTED, select("passes") + " FOR UPDATE SKIP LOCKED")

@@ -28,7 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks this node's writers of each fence, and acts when they wait for a lock that no writer of this node holds.
+ * Keeps a paused former master from blocking this node's writes with the row lock of a fence. {@link FenceLock} defines
+ * the terms <em>fence</em>, <em>epoch</em> and <em>writer</em>. This class tracks this node's writers of each fence: a
+ * <em>waiter</em> waits for the row lock, and a <em>holder</em> has the lock.
  *
  * <p>Writers queue in the database and not in this class, so the database's deadlock detection and the transaction's
  * timeout apply. A fence is <em>stalled</em> while there are waiters but no local holder of their epoch. A stalled
@@ -36,11 +38,9 @@ import org.slf4j.LoggerFactory;
  * master. If the lock stays held, the fence is <em>blocked</em>. The waiters of a blocked fence are cancelled and new
  * callers are rejected, because each of them occupies a connection of the application's pool.
  *
- * <p>Time is counted in ticks, so that a pause of this process does not count as waiting. The lock of this object
- * guards all state, and is never held during a database call. The threads exist only while writers wait or a fence is
- * blocked.
- *
- * <p>{@link FenceLock} defines the terms <em>fence</em> and <em>writer</em>.
+ * <p>Time is counted in ticks of a timer, so that a pause of this process does not count as waiting. The lock of this
+ * object guards all state, and is never held during a database call. The threads exist only while writers wait or a
+ * fence is blocked.
  */
 final class FenceMonitor {
 
@@ -87,8 +87,9 @@ final class FenceMonitor {
     }
 
     /**
-     * Opens and closes one connection in the background. If a wrapper hides the pool, opening the first connection needs a free pooled
-     * connection, and there may be none when a fence is stalled.
+     * Opens and closes one connection in the background. If the data source wraps a pool, {@link ConnectionSource}
+     * needs a free pooled connection once, to compare it with its own. There may be none later, when a fence is
+     * stalled.
      */
     void prepare() {
         threads.execute(() -> {
@@ -112,7 +113,7 @@ final class FenceMonitor {
         FenceState fence = fences.computeIfAbsent(name, FenceState::new);
         fence.idleTicks = 0;
         Held blocked = fence.blocked;
-        if (blocked != null && !durable && (fence.hasDirectWaiter() || blockedWaiters() >= MAX_BLOCKED_WAITERS)) {
+        if (blocked != null && !durable && (fence.hasNonDurableWaiter() || blockedWaiters() >= MAX_BLOCKED_WAITERS)) {
             throw blockedException(name, epoch, blocked, null);
         }
         Waiter waiter = new Waiter(fence, epoch, durable);
@@ -126,7 +127,7 @@ final class FenceMonitor {
 
     private long blockedWaiters() {
         return fences.values().stream()
-                .filter(fence -> fence.blocked != null && fence.hasDirectWaiter())
+                .filter(fence -> fence.blocked != null && fence.hasNonDurableWaiter())
                 .count();
     }
 
@@ -217,17 +218,17 @@ final class FenceMonitor {
                 long epoch = Objects.requireNonNull(due.get(fence));
                 LockState state = connections.execute(
                         NETWORK_TIMEOUT,
-                        own -> needsInspection(fence)
-                                ? new FenceLock(own.jdbc(), own.database(), table, fence.name)
+                        connection -> needsInspection(fence)
+                                ? new FenceLock(connection.jdbc(), connection.database(), table, fence.name)
                                         .inspectAndTerminateStale(epoch)
                                 : new LockState.Free());
-                record(fence, state);
+                recordInspection(fence, state);
                 due.remove(fence);
             }
         } catch (SQLException | RuntimeException | Error e) {
             log.debug("Inspecting the locks of the fence table {} failed", table, e);
             Held unknown = Held.uninspected("inspecting the lock failed (" + e + ")");
-            due.keySet().forEach(fence -> record(fence, unknown));
+            due.keySet().forEach(fence -> recordInspection(fence, unknown));
         } finally {
             synchronized (this) {
                 inspecting = false;
@@ -239,11 +240,11 @@ final class FenceMonitor {
         return fence.isStalled() && fence.stalledTicks >= INSPECT_AFTER_TICKS;
     }
 
-    private synchronized void record(FenceState fence, LockState state) {
+    private synchronized void recordInspection(FenceState fence, LockState state) {
         fence.unansweredTicks = 0;
-        if (state instanceof LockState.Terminated ended) {
-            for (FenceWriter writer : ended.writers()) {
-                if (fence.ended.add(writer)) {
+        if (state instanceof LockState.Terminated terminated) {
+            for (FenceWriter writer : terminated.writers()) {
+                if (fence.terminatedWriters.add(writer)) {
                     log.warn(
                             "Fence '{}' was locked by a former master with epoch {} while epoch {} waited. The former"
                                     + " master's database session {} was terminated, and its transaction is rolled back",
@@ -269,6 +270,10 @@ final class FenceMonitor {
         }
     }
 
+    /**
+     * Marks the fence as blocked, and rejects its waiters. Durable tasks keep waiting, and so does one other waiter if
+     * the limit allows.
+     */
     private void block(FenceState fence, Held held) {
         if (fence.blocked == null) {
             boolean keepFirst = blockedWaiters() < MAX_BLOCKED_WAITERS;
@@ -301,7 +306,7 @@ final class FenceMonitor {
         fence.stalledTicks = 0;
         fence.unansweredTicks = 0;
         fence.heldInspections = 0;
-        fence.ended.clear();
+        fence.terminatedWriters.clear();
     }
 
     private void removeIfUnused(FenceState fence) {
@@ -325,23 +330,32 @@ final class FenceMonitor {
         final String name;
         final List<Waiter> waiters = new ArrayList<>();
         final List<Waiter> holders = new ArrayList<>();
-        final Set<FenceWriter> ended = new HashSet<>();
+        final Set<FenceWriter> terminatedWriters = new HashSet<>();
 
         /** The highest epoch of the waiters, or of the last waiter if none is left. */
         long epoch;
 
+        /** The row's count of committed writers at the last inspection, or null before the first. */
         @Nullable
         Long passes;
 
+        /** Why the fence is blocked, or null if it is not blocked. */
         @Nullable
         Held blocked;
 
+        /** The waiter that is inserting the fence's row, or null. */
         @Nullable
         Waiter creator;
 
         int stalledTicks;
+
+        /** The stalled ticks since the last result of an inspection. */
         int unansweredTicks;
+
+        /** How many inspections during this stall did not find the lock free. */
         int heldInspections;
+
+        /** The ticks for which the blocked fence has had no waiter. Such a fence is eventually forgotten. */
         int idleTicks;
 
         FenceState(String name) {
@@ -356,7 +370,7 @@ final class FenceMonitor {
             return blocked != null || (!waiters.isEmpty() && holders.stream().allMatch(holder -> holder.epoch < epoch));
         }
 
-        boolean hasDirectWaiter() {
+        boolean hasNonDurableWaiter() {
             return waiters.stream().anyMatch(waiter -> !waiter.durable && waiter.rejection == null);
         }
 
@@ -373,7 +387,10 @@ final class FenceMonitor {
         }
     }
 
-    /** One call of {@code pass}. Used by the caller's thread, unless a method documents otherwise. */
+    /**
+     * One call of {@link TableFence#pass()}, first as a waiter and then as a holder. Used by the caller's thread,
+     * unless a method documents otherwise.
+     */
     final class Waiter {
 
         private final FenceState fence;
@@ -382,7 +399,7 @@ final class FenceMonitor {
         private int blockedTicks;
         private volatile @Nullable Held rejection;
 
-        /** Guarded by this waiter's monitor. */
+        /** The running statement, or null. Guarded by the lock of this waiter. */
         private @Nullable Statement statement;
 
         private Waiter(FenceState fence, long epoch, boolean durable) {

@@ -20,15 +20,17 @@ import org.hatask.spi.FenceBlockedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raises the fences of earlier application versions to their {@link FenceFloors}, once per process and fence name. A
- * frozen node of such a version is then rejected, and its transaction is terminated if the node has already passed the
- * fence.
+ * Keeps a paused node of an earlier application version from writing after a deployment has moved a task to another
+ * partition. {@link FenceLock} defines <em>fence</em>, <em>epoch</em> and <em>pass</em>.
  *
- * <p>The rows are raised on one of HA Task's own connections and committed one by one. In the caller's transaction,
- * their locks would block the current masters of other partitions. Thread-safe.
+ * <p>Each partition has its own fence row. The task's new master passes only the fence of the new partition, so the
+ * <em>former fence</em> of the old partition would still accept the paused node. Before a task first passes a fence,
+ * {@link TableFence} therefore has this class <em>raise</em> the former fences: it stores their {@linkplain FenceFloors
+ * floor}, which is the lowest epoch that may still write. This happens once per process and fence name. If the paused
+ * node holds the lock of such a row, {@link FenceMonitor} terminates its transaction.
  *
- * <p>A <em>floor</em> is the lowest epoch that a fence may still accept. To <em>raise</em> a fence is to store a higher
- * epoch in its row.
+ * <p>The rows are raised on one of HA Task's own connections and committed one by one. If they were raised in the
+ * caller's transaction, their locks would block the current masters of other partitions. Thread-safe.
  */
 final class FormerFences {
 
@@ -37,30 +39,30 @@ final class FormerFences {
 
     private final ConnectionSource source;
     private final String table;
-    private final FenceMonitor monitor;
+    private final FenceMonitor fenceMonitor;
     private final Map<String, FenceFloors> raisedFloors = new ConcurrentHashMap<>();
     private final ReentrantLock raiseLock = new ReentrantLock();
 
-    FormerFences(ConnectionSource source, String table, FenceMonitor monitor) {
+    FormerFences(ConnectionSource source, String table, FenceMonitor fenceMonitor) {
         this.source = source;
         this.table = table;
-        this.monitor = monitor;
+        this.fenceMonitor = fenceMonitor;
     }
 
     /**
-     * Raises the fences, and returns when no former master can pass a fence of this name.
+     * Raises the former fences of this name. Blocks until they all reject the epochs below their floors.
      *
      * @param name the name of the fence, without a partition
-     * @param durable whether the caller is a durable task, which waits for a blocked fence instead of failing
+     * @param isDurableTask whether the caller is a durable task, which waits for a blocked fence instead of failing
      */
-    void raise(String name, FenceFloors floors, boolean durable) throws SQLException {
+    void raise(String name, FenceFloors floors, boolean isDurableTask) throws SQLException {
         if (floors.groups().isEmpty() || floors.equals(raisedFloors.get(name))) {
             return;
         }
-        lock(name, durable);
+        lock(name, isDurableTask);
         try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
             if (!floors.equals(raisedFloors.get(name))) {
-                pool.execute(NETWORK_TIMEOUT, own -> raiseRows(own, name, floors, durable));
+                pool.execute(NETWORK_TIMEOUT, connection -> raiseRows(connection, name, floors, isDurableTask));
             }
             raisedFloors.put(name, floors);
         } finally {
@@ -68,9 +70,9 @@ final class FormerFences {
         }
     }
 
-    private void lock(String name, boolean durable) {
+    private void lock(String name, boolean isDurableTask) {
         try {
-            if (!raiseLock.tryLock(durable ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
+            if (!raiseLock.tryLock(isDurableTask ? Long.MAX_VALUE : LOCK_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw notRaised(name, null);
             }
         } catch (InterruptedException e) {
@@ -87,31 +89,35 @@ final class FormerFences {
                 cause);
     }
 
-    private boolean raiseRows(DedicatedConnection own, String name, FenceFloors floors, boolean durable)
+    /** Raises each row that is below its floor. Always returns true, because a callback of the pool needs a result. */
+    private boolean raiseRows(DedicatedConnection connection, String name, FenceFloors floors, boolean isDurableTask)
             throws SQLException {
-        Map<String, Long> committed = committedEpochs(own, name);
-        Map<String, Long> rows = new TreeMap<>();
+        Map<String, Long> committedByRow = committedEpochs(connection, name);
+        Map<String, Long> floorByRow = new TreeMap<>();
         floors.groups().forEach((group, epochs) -> {
             for (int number = 0; number < epochs.size(); number++) {
-                rows.put(group.isEmpty() ? name : name + "/" + new Partition(group, number), epochs.get(number));
+                // The empty group stands for the cluster's master, whose row name has no partition.
+                floorByRow.put(group.isEmpty() ? name : name + "/" + new Partition(group, number), epochs.get(number));
             }
         });
-        for (Map.Entry<String, Long> row : rows.entrySet()) {
+        for (Map.Entry<String, Long> row : floorByRow.entrySet()) {
             long floor = row.getValue();
+            // TableFence rejects a longer name, so no node can pass such a fence.
             if (row.getKey().length() <= TableFence.MAX_NAME_LENGTH
-                    && committed.getOrDefault(row.getKey(), -1L) < floor) {
-                raiseRow(own, row.getKey(), floor, durable);
+                    && committedByRow.getOrDefault(row.getKey(), -1L) < floor) {
+                raiseRow(connection, row.getKey(), floor, isDurableTask);
             }
         }
         return true;
     }
 
     /** Raises one row. Also creates a missing row, which a frozen node could otherwise create with its old epoch. */
-    private void raiseRow(DedicatedConnection own, String name, long floor, boolean durable) throws SQLException {
-        FenceLock lock = new FenceLock(own.jdbc(), own.database(), table, name);
-        Waiter waiter = monitor.enter(name, floor, durable);
+    private void raiseRow(DedicatedConnection connection, String name, long floor, boolean isDurableTask)
+            throws SQLException {
+        FenceLock lock = new FenceLock(connection.jdbc(), connection.database(), table, name);
+        Waiter waiter = fenceMonitor.enter(name, floor, isDurableTask);
         try {
-            own.inTransaction(same -> {
+            connection.inTransaction(ignored -> {
                 lock.create(waiter, floor);
                 return lock.raise(waiter, floor);
             });
@@ -121,15 +127,20 @@ final class FormerFences {
     }
 
     /**
-     * Returns the committed epochs of the rows whose names start with the name. LIKE wildcards in the name are
-     * harmless, because a row that this query misses is only raised again.
+     * Returns the committed epochs of the rows whose names start with the name. The name is not escaped for LIKE, which
+     * is harmless. The caller ignores the extra rows that a wildcard matches. A row that is missed because of a
+     * backslash is only raised again.
      */
-    private Map<String, Long> committedEpochs(DedicatedConnection own, String name) throws SQLException {
-        SqlSession session =
-                new SqlSession(own.jdbc(), new SqlDialect(own.database(), table, Map.of("table", table)), 0, true);
+    private Map<String, Long> committedEpochs(DedicatedConnection connection, String name) throws SQLException {
+        SqlSession session = new SqlSession(
+                connection.jdbc(),
+                new SqlDialect(connection.database(), table, Map.of("table", table)),
+                /* timeoutSeconds= */ 0,
+                /* cachePlans= */ true);
         String sql = "SELECT name, epoch FROM {table} WHERE name LIKE :prefix";
         Map<String, Long> epochs = new HashMap<>();
-        own.inTransaction(same -> session.query(
+        connection
+                .inTransaction(ignored -> session.query(
                         sql, Map.of("prefix", name + "%"), row -> Map.entry(row.getString(1), row.getLong(2))))
                 .forEach(row -> epochs.put(row.getKey(), row.getValue()));
         return epochs;

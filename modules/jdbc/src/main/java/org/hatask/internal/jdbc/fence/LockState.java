@@ -2,7 +2,10 @@ package org.hatask.internal.jdbc.fence;
 
 import java.util.List;
 
-/** The result of one inspection of a fence's row lock. */
+/**
+ * The result of an inspection, which checks why this node's transactions wait for the row lock of a fence. {@link
+ * FenceLock} runs the inspection and defines the terms, and {@link FenceMonitor} acts on the result.
+ */
 sealed interface LockState {
 
     /** No transaction holds the lock. */
@@ -18,8 +21,8 @@ sealed interface LockState {
     /**
      * A transaction holds the lock and was not terminated.
      *
-     * @param passes the row's committed count of writers, which shows whether writers make progress; {@link #UNKNOWN_PASSES} if
-     *     there is none
+     * @param passes the row's committed count of writers, which shows whether writers make progress; {@link
+     *     #UNKNOWN_PASSES} if the row is not committed or was not read
      * @param reason why the transaction was not terminated, as a clause
      * @param remedy a sentence for the operator
      */

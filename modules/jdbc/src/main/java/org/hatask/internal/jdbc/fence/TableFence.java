@@ -32,10 +32,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Implements the fence with one row per name. One conditional update raises the epoch of the row and locks the row
- * until the commit. Thread-safe.
+ * Implements {@link JdbcFence}, which rejects the writes of a former master, with one table row per fence name. One
+ * conditional update stores the caller's epoch in the row and locks the row until the commit. Thread-safe.
  *
- * <p>{@link FenceLock} explains how a transaction passes a fence.
+ * <p>{@link FenceLock} defines the terms and runs the SQL. {@link FenceMonitor} acts if the row stays locked. {@link
+ * FormerFences} handles the rows of earlier application versions.
  */
 public final class TableFence implements JdbcFence, InitializingBean {
 
@@ -76,14 +77,14 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     /**
-     * Creates the fence for a node that may run standalone.
+     * Creates the fence for a node that may run standalone, which means with {@code ha.enabled=false}.
      *
      * @param dataSource the data source of the fenced transactions
      * @param table the name of the fence table, optionally with a schema
-     * @param defaultName the fence name that {@link #pass()} uses. This is the cluster name, because the epochs of
-     *     two clusters are unrelated
-     * @param standaloneEpoch on a standalone node, supplies the epoch that its tasks see. These tasks, and code
-     *     outside a task, pass the fence with {@link #NO_CLUSTER}. Null on the nodes of a cluster
+     * @param defaultName the fence name that {@link #pass()} uses. This is the cluster name, because the epochs of two
+     *     clusters are unrelated
+     * @param standaloneEpoch on a standalone node, supplies the epoch that its tasks see. These tasks, and code outside
+     *     a task, pass the fence with {@link #NO_CLUSTER}. Null on the nodes of a cluster
      */
     public TableFence(DataSource dataSource, String table, String defaultName, @Nullable LongSupplier standaloneEpoch) {
         this(dataSource, table, defaultName, standaloneEpoch, FenceMonitor.TICK);
@@ -154,8 +155,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     /**
-     * Raises the fences of earlier versions, unless the caller passes a fence with a partition or epoch other than the
-     * task's own.
+     * Raises the {@link FormerFences}. Does nothing if the caller passes a fence with a partition or epoch other than
+     * the task's own.
      */
     private void raiseFormerFences(TaskContext task, String name, long epoch) {
         if (!(task instanceof FenceFloors.FloorProvider source) || task.epoch().orElse(-1) != epoch) {
@@ -217,12 +218,12 @@ public final class TableFence implements JdbcFence, InitializingBean {
         // lazily.
         try (Connection connection = dataSource.getConnection();
                 Statement statement = connection.createStatement()) {
-            Database found = Database.of(connection);
-            database = found;
-            if (found == Database.H2) {
-                createTable(statement, found);
+            Database product = Database.of(connection);
+            database = product;
+            if (product == Database.H2) {
+                createTable(statement, product);
             }
-            String holder = found == Database.H2 || found == Database.MYSQL ? ", holder" : "";
+            String holder = product == Database.H2 || product == Database.MYSQL ? ", holder" : "";
             statement
                     .executeQuery("SELECT name, epoch, passes" + holder + " FROM " + table + " WHERE 1 = 0")
                     .close();
@@ -231,8 +232,9 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 throw tableProblem(e, e);
             }
             log.warn(
-                    "The database of the fence is unreachable, so the fence table {} could not be checked. A "
-                            + "missing table will be reported at its first use: {}",
+                    "The fence table {} could not be checked at startup, because its database is unreachable. Startup "
+                            + "continues. Calls of JdbcFence.pass fail while the database is unreachable or the table "
+                            + "is missing. Check the data source. Cause: {}",
                     table,
                     e.getMessage());
         }
@@ -244,9 +246,9 @@ public final class TableFence implements JdbcFence, InitializingBean {
         return new Schema("org/hatask/fence", DEFAULT_TABLE, table).script(database);
     }
 
-    private void createTable(Statement statement, Database found) {
+    private void createTable(Statement statement, Database product) {
         try {
-            statement.execute(ddl(found, table));
+            statement.execute(ddl(product, table));
         } catch (SQLException e) {
             // Another node may be creating the table, or the user may lack the privilege. The next query checks whether
             // the table exists.
@@ -273,9 +275,9 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     private void requireTransaction(String name) {
-        boolean inside = TransactionSynchronizationManager.isActualTransactionActive()
+        boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive()
                 && Boolean.FALSE.equals(jdbc.execute((ConnectionCallback<Boolean>) Connection::getAutoCommit));
-        if (!inside) {
+        if (!inTransaction) {
             throw new IllegalStateException("Fence '" + name
                     + "' was passed outside of a transaction on its data source. The lock would be released "
                     + "immediately and protect nothing. Call pass() in the @Transactional method that writes "

@@ -22,9 +22,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Runs statements in the application's transaction on the calling thread. Uses only the connection that a transaction
- * manager has bound to the thread. This class never borrows a connection, and never commits, rolls back or configures
- * one. Thread-safe.
+ * Runs statements in the application's transaction on the calling thread, so that a submitted task is committed or
+ * rolled back together with the application's data. Uses only the connection that a transaction manager has bound to
+ * the thread. This class never borrows a connection, and never commits, rolls back or configures one. Thread-safe.
  */
 final class ApplicationTransaction {
 
@@ -58,20 +58,21 @@ final class ApplicationTransaction {
     Joinable current() {
         for (Map.Entry<Object, Object> bound :
                 TransactionSynchronizationManager.getResourceMap().entrySet()) {
-            if (bound.getKey() instanceof DataSource key
+            if (bound.getKey() instanceof DataSource boundDataSource
                     && bound.getValue() instanceof ConnectionHolder holder
-                    && usesStoreDataSource(key, holder)
-                    && belongsToTransaction(key, holder)
-                    && TransactionScope.isWritable(key)) {
-                return new Joinable(key, holder);
+                    && usesStoreDataSource(boundDataSource, holder)
+                    && belongsToTransaction(boundDataSource, holder)
+                    && TransactionScope.isWritable(boundDataSource)) {
+                return new Joinable(boundDataSource, holder);
             }
         }
         return null;
     }
 
-    private boolean usesStoreDataSource(DataSource key, ConnectionHolder holder) {
+    private boolean usesStoreDataSource(DataSource boundDataSource, ConnectionHolder holder) {
         // The second lookup resolves scoped and infrastructure proxies in the way that transaction managers do.
-        return withoutProxies(key) == dataSource || TransactionSynchronizationManager.getResource(dataSource) == holder;
+        return withoutProxies(boundDataSource) == dataSource
+                || TransactionSynchronizationManager.getResource(dataSource) == holder;
     }
 
     /**
@@ -79,8 +80,8 @@ final class ApplicationTransaction {
      * during a transaction on another data source, and that connection is never committed. Such a holder is
      * synchronized but has no active transaction. A holder of JPA or Hibernate is not synchronized.
      */
-    private static boolean belongsToTransaction(DataSource key, ConnectionHolder holder) {
-        return !holder.isSynchronizedWithTransaction() || new ActiveTransactionProbe(key).isActive();
+    private static boolean belongsToTransaction(DataSource boundDataSource, ConnectionHolder holder) {
+        return !holder.isSynchronizedWithTransaction() || new ActiveTransactionProbe(boundDataSource).isActive();
     }
 
     /** Reads the flag for an active transaction, which a holder exposes only to transaction managers. */
@@ -99,24 +100,27 @@ final class ApplicationTransaction {
     /** A transaction that a submission can join. Used only by the thread of the transaction. */
     final class Joinable {
 
-        private final DataSource key;
+        private final DataSource boundDataSource;
         private final ConnectionHolder holder;
 
-        private Joinable(DataSource key, ConnectionHolder holder) {
-            this.key = key;
+        private Joinable(DataSource boundDataSource, ConnectionHolder holder) {
+            this.boundDataSource = boundDataSource;
             this.holder = holder;
         }
 
-        /** Runs the work in the transaction. After a failure the transaction cannot commit, even if the exception is caught. */
+        /**
+         * Runs the work in the transaction. {@code task} is the task name for error messages. After a failure the
+         * transaction cannot commit, even if the exception is caught.
+         */
         <T> T write(String task, SqlCallback<SqlSession, T> work) {
             holder.requested();
             try {
                 SqlSession session = connections.session(holder.getConnection());
                 if (isRouted()) {
-                    requirePolled(task, session);
+                    requirePolledTable(task, session);
                 }
                 T result = work.run(session);
-                TransactionScope.recordWrite(key);
+                TransactionScope.recordWrite(boundDataSource);
                 return result;
             } catch (SQLException | RuntimeException e) {
                 RuntimeException failure =
@@ -129,6 +133,7 @@ final class ApplicationTransaction {
         }
     }
 
+    /** Returns whether the data source chooses among several databases, for example one per tenant. */
     private boolean isRouted() {
         try {
             return dataSource.isWrapperFor(AbstractRoutingDataSource.class);
@@ -141,7 +146,7 @@ final class ApplicationTransaction {
      * Throws unless the connection leads to the table that the nodes poll. Checks the connection and not the routing
      * key, because the key may have changed since the transaction got its connection.
      */
-    private void requirePolled(String task, SqlSession session) throws SQLException {
+    private void requirePolledTable(String task, SqlSession session) throws SQLException {
         Location expected = polledLocation;
         if (expected == null) {
             expected = connections.runAutoCommit(this::locate);

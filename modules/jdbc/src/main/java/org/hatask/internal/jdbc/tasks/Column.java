@@ -18,13 +18,17 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A column of the task table. Statements bind the value to a parameter that has the name of the column.
+ * Maps a part of a {@link TaskRecord} to a column of the task table. The inserts and updates of the task store are
+ * generated from the lists in this class. Statements bind the value to a parameter that has the name of the column.
  *
  * @param value returns the unencrypted value that is written for a task, or null
  */
 record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Object> value) {
 
-    /** The columns that only an insert writes. */
+    /**
+     * The columns that only an insert writes. Here and in the updated columns, the id of the encryption key is null,
+     * because {@link EncryptedColumns#write} supplies it.
+     */
     private static final List<Column> INSERT_ONLY_COLUMNS = List.of(
             text("id", TaskRecord::id),
             text("task", TaskRecord::task),
@@ -66,7 +70,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     static final List<Column> ALL = Stream.concat(INSERT_ONLY_COLUMNS.stream(), UPDATED_COLUMNS.stream())
             .toList();
 
-    /** The history has all columns except those of the lease. */
+    /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
             .filter(column -> !List.of("worker", "node_id").contains(column.name))
             .toList();
@@ -106,8 +110,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     }
 
     /**
-     * Returns the SQL that selects the column without its payload. Failure and recurrence have their payloads at the
-     * end, so a prefix is enough.
+     * Returns the SQL that selects the column for a {@linkplain TaskRecord#summary summary}, which omits the large
+     * serialized values. In a failure or recurrence that value comes last, so the start of the column is enough.
      */
     String summary() {
         return switch (name) {

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Quarantines corrupt rows by prefixing their state, so that the store ignores them until an operator has fixed them.
- * Only the node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
+ * Keeps task rows that cannot be read from blocking other tasks. To <em>quarantine</em> a row is to put {@link
+ * TaskRows#QUARANTINE_PREFIX} before its state, so that the store ignores the row until an operator has fixed it. Only
+ * the node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
  */
 record CorruptRowQuarantine(TaskStoreConnections connections) {
 
@@ -43,16 +44,20 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
         return rows.tasks();
     }
 
-    /** Returns the readable tasks with these ids, and quarantines the corrupt rows among them. */
-    List<TaskRecord> find(Collection<String> ids, boolean payloads) {
+    /**
+     * Returns the readable tasks with these ids, and quarantines the corrupt rows among them. Returns only summaries
+     * unless {@code withPayloads} is true.
+     */
+    List<TaskRecord> find(Collection<String> ids, boolean withPayloads) {
         return ids.isEmpty()
                 ? List.of()
                 : filter(connections.runAutoCommit(
-                        session -> new TaskRows(session, connections.encryptedColumns()).find(ids, payloads)));
+                        session -> new TaskRows(session, connections.encryptedColumns()).find(ids, withPayloads)));
     }
 
     /**
-     * Quarantines the tasks that cannot move to the history, because the history already has a row with their id.
+     * Quarantines the tasks that cannot move to the {@linkplain TaskHistory history table}, because that table already
+     * has a row with their id.
      *
      * @param failure the error of the statement that tried to move the tasks
      * @return the ids of the duplicate tasks; never empty
@@ -99,7 +104,8 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
         } catch (TaskStoreException e) {
             log.warn(
                     "The record of task {} {} in the table {} cannot be read, and could not be quarantined. The "
-                            + "task is skipped, and the next read of the row tries again: {}",
+                            + "task is skipped, and the quarantine is tried again when the row is next read. Fix or "
+                            + "delete the row. Cause: {}",
                     clean(row.task()),
                     clean(row.id()),
                     connections.settings().table(),
@@ -129,8 +135,10 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             }
         } catch (TaskStoreException e) {
             log.warn(
-                    "Records in the unknown state '{}' could not be quarantined. Their tasks do not run, and this"
-                            + " node tries again later: {}",
+                    "Rows in the table {} or its history have the invalid state '{}', so their tasks do not run. Marking "
+                            + "the rows as unreadable failed and is tried again later. Set the column state to a value "
+                            + "of TaskState, such as PENDING, or delete the rows. Cause: {}",
+                    connections.settings().table(),
                     clean(state),
                     clean(e.getMessage()));
         }

@@ -7,9 +7,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the database's time. The clock is read about once per second and extrapolated in between. The result is
- * never ahead of the database, so a task that is due by this clock is also due in the database. The result lags by at
- * most one round trip.
+ * Provides the database's time, which all nodes use for tasks because their own clocks may differ. The clock is read
+ * about once per second and extrapolated in between. The result is never ahead of the database, so a task that is due
+ * by this clock is also due in the database. The result lags by at most one round trip.
  *
  * <p>Thread-safe: a reading is immutable, and the last one written is used.
  */

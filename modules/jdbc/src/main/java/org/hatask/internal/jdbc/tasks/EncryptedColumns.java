@@ -14,12 +14,13 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts and decrypts the columns that hold the application's data. Each value is bound to its cluster, its {@link RowIdentity} and its column,
- * and is stored in Base64. Thread-safe.
+ * Encrypts and decrypts the columns of the task table that hold the application's data. Each value is bound to its
+ * cluster, its {@link RowIdentity} and its column, so a value that is copied elsewhere cannot be decrypted. Values are
+ * stored in Base64. Thread-safe.
  *
- * <p>Two columns name the keys of a row, or are null for unencrypted values: one for the arguments, which are written once, and one for
- * the values that every update writes. With these columns, a statement can skip rows that this node cannot read. Such rows stay unchanged
- * for a node that has the key.
+ * <p>Two columns hold the ids of the encryption keys of a row, or are null for unencrypted values: one for the
+ * arguments, which are written once, and one for the values that every update writes. With these columns, a statement
+ * can skip rows that this node cannot read. Such rows stay unchanged for a node that has the key.
  */
 final class EncryptedColumns {
 
@@ -31,12 +32,12 @@ final class EncryptedColumns {
             List.of("arguments", "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
 
     /**
-     * Ends the separately encrypted summary of a failure or recurrence. The summary comes first, so that lists need
-     * only a prefix of the column.
+     * Separates the two encrypted parts of a failure or recurrence: first a summary without the large serialized value,
+     * then the whole value. A list of tasks thus needs only the start of the column.
      */
     private static final char SUMMARY_END = ':';
 
-    private static final String SUMMARY = " summary";
+    private static final String SUMMARY_COLUMN_SUFFIX = " summary";
 
     /** The immutable columns of a row that identify the task to which a value belongs. */
     record RowIdentity(String id, String task, @Nullable String idempotencyKey) {
@@ -113,7 +114,9 @@ final class EncryptedColumns {
         }
         String whole = encrypt(owner.associatedData(column), value);
         return hasSummary(column)
-                ? encrypt(owner.associatedData(column + SUMMARY), summary(column, value)) + SUMMARY_END + whole
+                ? encrypt(owner.associatedData(column + SUMMARY_COLUMN_SUFFIX), summary(column, value))
+                        + SUMMARY_END
+                        + whole
                 : whole;
     }
 
@@ -140,7 +143,7 @@ final class EncryptedColumns {
         }
         int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
         boolean summary = !whole && split >= 0;
-        String associatedData = RowIdentity.of(row).associatedData(summary ? column + SUMMARY : column);
+        String associatedData = RowIdentity.of(row).associatedData(summary ? column + SUMMARY_COLUMN_SUFFIX : column);
         byte[] encrypted = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
         return sealer.open(keyId, associatedData, encrypted)
                 .map(value -> new String(value, StandardCharsets.UTF_8))
@@ -156,6 +159,7 @@ final class EncryptedColumns {
         }
     }
 
+    /** Returns whether the attempts are plain JSON without error messages, and so contain no application data. */
     private static boolean hasNoMessages(String attempts) {
         return attempts.equals(TaskRows.NO_ATTEMPTS)
                 || attempts.startsWith("[")

@@ -17,14 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scans the task tables in id order, one limited batch at a time. Counts the open tasks for which this node has no
- * encryption key, and re-encrypts rows that have an older key or none.
+ * Supports changes of the encryption key. Re-encrypts the task rows that have an older key or none, and counts the open
+ * (unfinished) tasks for which this node has no key.
  *
- * <p>A node is <em>in transition</em> if it has several keys or accepts unencrypted rows. A pass then covers both
- * tables without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of open tasks
- * after each pause. The monitor of this object guards the state of the pass.
- *
- * <p>An <em>open</em> task is a task that has not finished. A <em>pass</em> is one scan from the first id to the last.
+ * <p>A <em>pass</em> scans the rows from the first id to the last, one limited batch at a time. A node is <em>in
+ * transition</em> if it has several keys or accepts unencrypted rows. A pass then covers the task table and the history
+ * table without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of the task
+ * table after each pause. The lock of this object guards the state of the pass.
  */
 final class EncryptionKeyScan {
 
@@ -62,6 +61,7 @@ final class EncryptionKeyScan {
     private boolean completionLogged;
     private volatile long withoutKey;
 
+    /** A row with the ids of its two encryption keys; see {@link EncryptedColumns}. */
     private record RowKeyIds(
             String cluster,
             String id,
@@ -94,10 +94,11 @@ final class EncryptionKeyScan {
                 Map.of("after", lastId, "atMost", READ_PER_BATCH),
                 row -> new RowKeyIds(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
         readingNanos += nanoTime.getAsLong() - start;
-        boolean endOfTable = handle(rows) && rows.size() < READ_PER_BATCH;
-        report(Math.max(withoutKey, withoutKeyInPass));
+        boolean endOfTable = processRows(rows) && rows.size() < READ_PER_BATCH;
+        updateWithoutKey(Math.max(withoutKey, withoutKeyInPass));
         if (endOfTable) {
             lastId = "";
+            // In transition the history follows the task table. In all other cases the pass is complete.
             inHistory = inTransition && !inHistory;
             if (!inHistory) {
                 finishPass();
@@ -111,7 +112,7 @@ final class EncryptionKeyScan {
     }
 
     /** Counts or re-encrypts the rows. Returns false if the limit of rewrites was reached before the last row. */
-    private boolean handle(List<RowKeyIds> rows) {
+    private boolean processRows(List<RowKeyIds> rows) {
         EncryptedColumns columns = connections.encryptedColumns();
         int rewritten = 0;
         for (RowKeyIds row : rows) {
@@ -172,7 +173,7 @@ final class EncryptionKeyScan {
     }
 
     private void finishPass() {
-        report(withoutKeyInPass);
+        updateWithoutKey(withoutKeyInPass);
         boolean complete = outdatedInPass == 0 && withoutKeyInPass == 0;
         if (inTransition
                 && complete
@@ -192,7 +193,7 @@ final class EncryptionKeyScan {
         withoutKeyInPass = 0;
     }
 
-    private void report(long count) {
+    private void updateWithoutKey(long count) {
         if (count > 0 && withoutKey == 0) {
             log.warn(
                     "At least {} tasks in table {} are {}encrypted with a key that this node does not have. They are kept, but this"

@@ -16,9 +16,9 @@ import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Inserts the tasks that several threads submit concurrently with one statement and one commit. A submission never
- * waits for a group to fill, and never returns before its commit. If the node crashes, only unconfirmed submissions are
- * lost.
+ * Inserts the tasks that several threads submit concurrently with one statement and one commit, because the commit is
+ * the main cost of a small insert. A submission never waits for a group to fill, and never returns before its commit.
+ * If the node crashes, only unconfirmed submissions are lost.
  *
  * <p>Thread-safe. The thread that removes a submission from the queue owns the submission. This is a writer thread of
  * this class whenever one can be started, so that interrupting one submitter does not fail the other submissions.
@@ -26,8 +26,8 @@ import org.hatask.spi.TaskRecord;
 final class GroupCommit {
 
     /**
-     * The number of submitters that write directly, and also the number of writer threads.
-     * The pool for requests has one connection for each of them.
+     * The number of submitters that write directly, and also the number of writer threads. The connection pool for
+     * requests in {@link JdbcTaskStore} has one connection for each of them.
      */
     static final int WRITERS = 2;
 
@@ -38,7 +38,7 @@ final class GroupCommit {
     private static final int MAX_GROUPED_LENGTH = 8192;
 
     private final UnaryOperator<List<TaskRecord>> insert;
-    private final AtomicInteger submitters = new AtomicInteger();
+    private final AtomicInteger activeSubmitters = new AtomicInteger();
     private final BlockingQueue<Submission> waitingSubmissions = new LinkedBlockingQueue<>();
     private final Executor writers;
 
@@ -64,7 +64,9 @@ final class GroupCommit {
      */
     TaskRecord submit(TaskRecord task) {
         try {
-            if (submitters.incrementAndGet() <= WRITERS || task.arguments().length() > MAX_GROUPED_LENGTH) {
+            // With few concurrent submitters there is nothing to group, so they insert on their own threads.
+            if (activeSubmitters.incrementAndGet() <= WRITERS
+                    || task.arguments().length() > MAX_GROUPED_LENGTH) {
                 return insert.apply(List.of(task)).get(0);
             }
             Submission submission = new Submission(task, new CompletableFuture<>());
@@ -78,7 +80,7 @@ final class GroupCommit {
             }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
-            submitters.decrementAndGet();
+            activeSubmitters.decrementAndGet();
         }
     }
 

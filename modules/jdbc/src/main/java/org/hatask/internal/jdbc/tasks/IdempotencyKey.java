@@ -9,7 +9,11 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
-/** An idempotency key with the name of its task. Transactions lock several keys in their natural order, to avoid deadlocks. */
+/**
+ * An idempotency key with the name of its task. The store keeps at most one task for each such pair, so a repeated
+ * submission has no effect. A transaction that needs several keys locks them in the order of {@link #compareTo}, to
+ * avoid deadlocks.
+ */
 record IdempotencyKey(String task, String key) implements Comparable<IdempotencyKey> {
 
     private static final Comparator<IdempotencyKey> ORDER =

@@ -18,15 +18,18 @@ import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Claims tasks for one worker and starts their attempts. Concurrent claims skip the rows that this claim has locked.
+ * Implements {@link JdbcTaskStore#claim}: reserves due tasks for one worker (the registration of a node in the store),
+ * and records the start of their attempts where possible. Concurrent claims skip the rows that this claim has locked.
  * The locks last only as long as the statements; no row is locked while a task runs. An instance runs once, on one
  * thread.
  *
- * <p>A <em>queue</em> consists of the waiting tasks of one name and signature, and is one range of the index {@code
- * ready}. A claim reads a limited number of index entries for each name that is requested and not paused. Tasks of
- * other names or signatures, tasks that are not due and finished tasks are outside these index ranges and cost nothing.
+ * <p>A <em>signature</em> identifies the parameter and return types of a task's method. A <em>queue</em> consists of
+ * the waiting tasks of one name and signature, and is one range of the index {@code ready}. The generated column {@code
+ * ready_at} is the due time of a waiting task, and null for other tasks. A claim reads a limited number of index
+ * entries for each name that is requested and not paused. Tasks of other names or signatures, tasks that are not due
+ * and finished tasks are outside these index ranges and cost nothing.
  *
- * <p>A <em>signature</em> identifies the parameter and return types of a task's method.
+ * <p>The statements are {@linkplain SqlDialect templates} with the placeholders of {@link TaskTables}.
  */
 final class JdbcClaim {
 
@@ -43,8 +46,8 @@ final class JdbcClaim {
         /** The next tasks in the queue. Needed while other nodes claim the oldest ones. */
         FURTHER,
         /**
-         * The newest due tasks. Keeps the queue moving while housekeeping removes many expired tasks from the head of
-         * the queue.
+         * The newest due tasks. Keeps the queue moving while its head consists of many expired tasks that the periodic
+         * cleanup has not removed yet.
          */
         NEWEST;
 
@@ -63,8 +66,9 @@ final class JdbcClaim {
 
     /**
      * Reads the three windows lazily, and locks only the rows that are claimed. Starts only first attempts, because SQL
-     * cannot extend the list of attempts; the worker starts the others. The subqueries around parameters and the outer
-     * limits steer the planner, like {@code {first}} in {@link SqlDialect}.
+     * cannot extend the list of attempts; other tasks become LEASED, and the worker records their start later. {@code
+     * ctid} is the physical address of a row. The subqueries around parameters and the outer limits steer the planner,
+     * like {@code {first}} in {@link SqlDialect}.
      */
     private static final String CLAIM_IN_POSTGRESQL = """
             WITH wanted AS (
@@ -118,6 +122,9 @@ final class JdbcClaim {
     private static final String NEWEST_FIRST = WINDOW.replace("{byDueTime}", "{mysql {index ready}}{h2 {index newest}}")
             .replace("{direction}", "DESC");
 
+    /**
+     * Locks the candidates that have not changed since they were read, provided that the worker is still registered.
+     */
     private static final String LOCK_UNCHANGED = """
             SELECT {columns}, worker, node_id FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', version) IN (:idsWithVersions)
@@ -187,15 +194,15 @@ final class JdbcClaim {
 
     private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
         List<String> paused = session.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString("task"));
-        List<RequestedQueue> remaining = new ArrayList<>(queues);
-        remaining.removeIf(queue -> paused.contains(queue.task()));
+        List<RequestedQueue> remainingQueues = new ArrayList<>(queues);
+        remainingQueues.removeIf(queue -> paused.contains(queue.task()));
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
         Set<String> tried = new HashSet<>();
         for (QueueWindow window : QueueWindow.values()) {
-            if (remaining.isEmpty() || missing(locked) == 0) {
+            if (remainingQueues.isEmpty() || stillNeeded(locked) == 0) {
                 break;
             }
-            List<ClaimCandidate> found = candidates(session, remaining, window);
+            List<ClaimCandidate> found = candidates(session, remainingQueues, window);
             List<ClaimCandidate> untried = found.stream()
                     .filter(task -> task.claimable() && tried.add(task.id()))
                     .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
@@ -203,14 +210,15 @@ final class JdbcClaim {
             lock(untried, locked);
             Map<String, Long> sizes =
                     found.stream().collect(Collectors.groupingBy(ClaimCandidate::task, Collectors.counting()));
-            remaining.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
+            // A queue that did not fill this window has no further due tasks.
+            remainingQueues.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
         List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
         session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.UPDATED_COLUMNS, task));
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
-    private int missing(TaskRows locked) {
+    private int stillNeeded(TaskRows locked) {
         return request.atMost() - locked.tasks().size();
     }
 
@@ -238,7 +246,7 @@ final class JdbcClaim {
     /** Locks the first candidates. The batch size doubles, so that many locked rows cost few statements. */
     private void lock(List<ClaimCandidate> candidates, TaskRows locked) throws SQLException {
         int from = 0;
-        for (int size = missing(locked); from < candidates.size() && missing(locked) > 0; size *= 2) {
+        for (int size = stillNeeded(locked); from < candidates.size() && stillNeeded(locked) > 0; size *= 2) {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
             List<ClaimCandidate> part = candidates.subList(from, to);
             List<String> ids = part.stream().map(ClaimCandidate::id).toList();
@@ -247,7 +255,7 @@ final class JdbcClaim {
             String worker = request.holder().worker();
             locked.select(
                     LOCK_UNCHANGED,
-                    Map.of("ids", ids, "idsWithVersions", versions, "worker", worker, "atMost", missing(locked)));
+                    Map.of("ids", ids, "idsWithVersions", versions, "worker", worker, "atMost", stillNeeded(locked)));
             from = to;
         }
     }

@@ -6,8 +6,8 @@ import org.hatask.internal.jdbc.Schema;
 /**
  * The settings of a {@link JdbcTaskStore}.
  *
- * @param dataSourceName the name of the data source in messages
- * @param table the name of the task table, optionally with a schema; also the prefix of the other table names
+ * @param dataSourceName the name of the data source, for log and error messages
+ * @param table the name of the task table, optionally as {@code schema.table}; also the prefix of the other table names
  * @param cluster the cluster name; the store reads and changes only the rows of this cluster
  * @param maxPayload the maximum length, in characters, of the arguments, of a result and of a checkpoint
  * @param statementTimeout the timeout of one statement
@@ -26,7 +26,9 @@ public record JdbcStoreSettings(
     /** The default name of the task table. */
     public static final String DEFAULT_TABLE = "ha_task";
 
-    /** Rejects a cluster name that cannot be written into a statement. */
+    /**
+     * Rejects a cluster name that would need escaping, because the name is inserted into SQL statements as a literal.
+     */
     public JdbcStoreSettings {
         if (!cluster.matches("[A-Za-z0-9.:_-]{1,255}")) {
             throw new IllegalArgumentException(
@@ -35,7 +37,7 @@ public record JdbcStoreSettings(
         }
     }
 
-    /** Returns the schema of the task tables. */
+    /** Returns the definition of the task tables, which can create and check them. */
     public Schema schema() {
         return new Schema("org/hatask/durable/jdbc", DEFAULT_TABLE, table);
     }

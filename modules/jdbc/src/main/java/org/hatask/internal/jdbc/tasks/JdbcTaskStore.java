@@ -37,26 +37,31 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
 
 /**
- * Stores durable tasks in the application's database: PostgreSQL, MariaDB, MySQL or H2. A submission joins the thread's transaction
- * if that uses the same data source. Everything else runs in short transactions on the store's own connections.
+ * Stores durable tasks in the application's database: PostgreSQL, MariaDB, MySQL or H2. A submission joins the thread's
+ * transaction if that uses the same data source. Everything else runs in short transactions on the store's own
+ * connections. {@link TaskStore} defines the terms.
  *
- * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. The table of open tasks stays small,
- * because {@link #runMaintenance} moves finished tasks to a history table. All times are from the database's clock, in milliseconds since 1970,
- * and do not depend on a time zone.
+ * <p>The store has three connection pools, so that one kind of work cannot delay another: for requests of the
+ * application and of operators, for the worker that executes tasks, and for renewing the worker's lease. {@link
+ * #reserved} returns a second instance that uses the worker's pool.
+ *
+ * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. The table of
+ * unfinished tasks stays small, because {@link #runMaintenance} moves finished tasks to a history table. All times are
+ * from the database's clock, in milliseconds since 1970, and do not depend on a time zone.
  */
 public final class JdbcTaskStore implements TaskStore, ReservedConnections, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
 
-    private static final Comparator<TaskRecord> LONGEST_DUE =
+    private static final Comparator<TaskRecord> EARLIEST_DUE_FIRST =
             Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
 
     /** Connections for submissions outside a transaction, queries, operator commands and housekeeping. */
     private static final int REQUEST_CONNECTIONS = 2 * GroupCommit.WRITERS;
 
-    /** Connections for claims, results and takeovers. */
+    /** Connections for claims, results, and taking over the tasks of lost workers. */
     private static final int WORKER_CONNECTIONS = 2;
-    /** A batch of abandoned or outdated tasks is full when its payloads reach this many bytes. */
+    /** A batch of {@link #abandoned} or {@link #outdated} tasks is full when its payloads reach this many bytes. */
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final String FIND_BY_KEY =
@@ -105,8 +110,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     private final PayloadLimit limit;
 
-    private final Semaphore keyedInserts = new Semaphore(REQUEST_CONNECTIONS - 1);
-    private final TaskStoreConnections leases;
+    private final Semaphore keyedInsertPermits = new Semaphore(REQUEST_CONNECTIONS - 1);
+    private final TaskStoreConnections leaseConnections;
     private final JdbcTaskStore reserved;
     private final TaskStoreConnections connections;
     private final ApplicationTransaction transaction;
@@ -141,7 +146,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         limit = new PayloadLimit(settings.maxPayload());
         connections = forWorker ? pools.worker() : pools.requests();
 
-        leases = pools.leases();
+        leaseConnections = pools.leases();
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
         // The clock uses the connections of the worker. A transaction that submits reads the clock,
@@ -234,13 +239,14 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     /**
      * Inserts tasks that have idempotency keys. Such an insert waits for any open transaction that has submitted the
-     * same key, so these inserts must leave one connection free.
+     * same key, and could occupy all connections. A semaphore therefore keeps one connection free of such inserts.
      */
     private List<TaskRecord> insertWithKeys(List<TaskRecord> tasks) {
         Duration timeout = connections.settings().statementTimeout();
         String failure = "Task " + tasks.get(0).task() + " was not submitted: ";
         try {
-            if (!keyedInserts.tryAcquire() && !keyedInserts.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (!keyedInsertPermits.tryAcquire()
+                    && !keyedInsertPermits.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new StoreUnavailableException(
                         failure + "earlier submissions with idempotency keys did not finish within "
                                 + Durations.format(timeout)
@@ -255,11 +261,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         try {
             return insert(tasks);
         } finally {
-            keyedInserts.release();
+            keyedInsertPermits.release();
         }
     }
 
     private List<TaskRecord> insert(List<TaskRecord> tasks) {
+        // The store's own transactions see every committed task, so no search on another connection is needed.
         TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of());
         return insertion.isOneStatement(connections.database())
                 ? connections.runAutoCommit(insertion::write)
@@ -273,12 +280,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public List<TaskRecord> find(Collection<String> ids) {
-        return quarantine.find(ids, true);
+        return quarantine.find(ids, /* withPayloads= */ true);
     }
 
     @Override
     public List<TaskRecord> summaries(Collection<String> ids) {
-        return quarantine.find(ids, false);
+        return quarantine.find(ids, /* withPayloads= */ false);
     }
 
     @Override
@@ -289,7 +296,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         Object storedKey = new IdempotencyKey(task, key).storedKey(connections.database());
         List<String> owners =
                 connections.query(FIND_BY_KEY, Map.of("task", task, "key", storedKey), row -> row.getString("id"));
-        // The table of keys is not authenticated, so its row may point to another task.
+        // Encryption does not protect the table of idempotency keys, so a forged row may point to another task.
         return find(owners).stream()
                 .filter(found -> task.equals(found.task()) && key.equals(found.key()))
                 .findFirst();
@@ -316,7 +323,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     private int writeLease(String sql, String worker, Duration lease) {
         // A connection that hangs must leave time for another attempt before the lease expires.
-        return leases.runAutoCommit(
+        return leaseConnections.runAutoCommit(
                 lease.dividedBy(5),
                 session -> session.update(sql, Map.of("worker", worker, "lease", lease.toMillis())));
     }
@@ -346,7 +353,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     @Override
     public List<TaskRecord> abandoned(int atMost) {
         // A task may have been claimed by another worker between the statements, so the workers are read last.
-        List<TaskRecord> tasks = batch(SELECT_ABANDONED, atMost);
+        List<TaskRecord> tasks = loadBatch(SELECT_ABANDONED, atMost);
         Set<String> registered = tasks.isEmpty() ? Set.of() : workers();
         return tasks.stream()
                 .filter(task -> task.lease() != null
@@ -357,7 +364,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     @Override
     public List<TaskRecord> outdated(int atMost) {
         // A task may have finished or been retried between the statements. Nothing else changes its time to live.
-        return batch(SELECT_EXPIRED, atMost).stream()
+        // The query has already compared the time, so Instant.MAX only checks that the task can still expire.
+        return loadBatch(SELECT_EXPIRED, atMost).stream()
                 .filter(task -> task.isOutdated(Instant.MAX))
                 .toList();
     }
@@ -368,7 +376,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             return List.of();
         }
         return quarantine.filter(new JdbcClaim(connections, request, now()).run()).stream()
-                .sorted(LONGEST_DUE)
+                .sorted(EARLIEST_DUE_FIRST)
                 .toList();
     }
 
@@ -393,7 +401,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     /** Loads the tasks whose ids and payload sizes the statement selects, up to {@link #BATCH_BYTES}. */
-    private List<TaskRecord> batch(String sql, int atMost) {
+    private List<TaskRecord> loadBatch(String sql, int atMost) {
         record Sized(String id, long bytes) {}
         List<String> ids = new ArrayList<>();
         long bytes = 0;
@@ -465,6 +473,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     public void close() {
         connections.close();
         reserved.connections.close();
-        leases.close();
+        leaseConnections.close();
     }
 }

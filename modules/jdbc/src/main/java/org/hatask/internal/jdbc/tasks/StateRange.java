@@ -10,17 +10,17 @@ import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one task name that have the same value in the generated column {@code state_group}. These rows are one
- * range of the index for lists and counts. Schedules have their own groups, so that they are found without reading
- * other tasks. LEASED and RUNNING share the group HELD, so that starting a claimed task changes no index.
- *
- * <p>HELD means that a node has claimed the task.
+ * Describes one range of the index that lists and counts tasks: the rows of one task name that have the same value in
+ * the generated column {@code state_group}. That value, the <em>group</em>, is usually the task's state. Schedules
+ * (recurring tasks) have their own groups, so that they are found without reading other tasks. The states of a claimed
+ * task, LEASED and RUNNING, share the group HELD, so that starting a claimed task changes no index. Rows with an
+ * invalid state have the group UNKNOWN.
  *
  * @param inHistory whether the range is in the history table
  * @param group the value of {@code state_group}
  * @param state the state of all rows in the range; null if the states differ
- * @param filter a further SQL condition, or null. Only for the group HELD, whose size is limited by the slots of
- *     the nodes
+ * @param filter a further SQL condition, or null. Only for the group HELD, which is small, because each node claims
+ *     only a limited number of tasks
  */
 record StateRange(
         boolean inHistory,

@@ -12,7 +12,8 @@ import org.hatask.spi.TaskRecord;
 
 /**
  * Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention period.
- * Thread-safe.
+ * The separate history table keeps the task table small, which keeps claims fast. The statements are templates with the
+ * placeholders of {@link TaskTables}. Thread-safe.
  */
 record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
@@ -41,9 +42,12 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .replace("{byTime}", "{index ended}")
             .replace("{since}", "ended_at");
 
-    private static final String LOCK_ENDED = "SELECT id " + LOCK_IN_TASKS.replace("{condition}", "");
+    private static final String LOCK_FINISHED = "SELECT id " + LOCK_IN_TASKS.replace("{condition}", "");
 
-    /** A task with an unresolved failure never expires. */
+    /**
+     * Locks the tasks whose retention period is over. A task with an {@linkplain TaskRecord#failedAt unresolved
+     * failure} is kept.
+     */
     private static final String LOCK_EXPIRED = "SELECT id, task, idempotency_key "
             + LOCK_IN_TASKS.replace("{condition}", "AND ended_at < :before AND failed_at IS NULL");
 
@@ -58,7 +62,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String MOVE_IN_POSTGRESQL = """
             WITH moved AS (DELETE FROM {tasks} WHERE id = ANY (ARRAY({lockEnded})) RETURNING {columns})
             INSERT INTO {history} ({columns}) SELECT {columns} FROM moved
-            """.replace("{lockEnded}", LOCK_ENDED);
+            """.replace("{lockEnded}", LOCK_FINISHED);
 
     private static final String COPY =
             "INSERT INTO {history} ({columns}) SELECT {columns} FROM {tasks} WHERE id IN (:ids)";
@@ -83,6 +87,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
                     return false;
                 }
             } catch (TaskStoreException e) {
+                // Rethrows the exception, unless the cause is an id that the history already has.
                 quarantine.quarantineDuplicates(() -> connections.runInTransaction(TaskHistory::lockFinished), e);
             }
         }
@@ -90,7 +95,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     private static List<String> lockFinished(SqlSession session) throws SQLException {
-        return session.query(LOCK_ENDED, Map.of("atMost", BATCH), row -> row.getString("id"));
+        return session.query(LOCK_FINISHED, Map.of("atMost", BATCH), row -> row.getString("id"));
     }
 
     private static int moveBatch(SqlSession session) throws SQLException {
@@ -120,21 +125,22 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return pruned + prune(LOCK_EXPIRED, DELETE, before, atMost - pruned);
     }
 
-    private int prune(String lock, String delete, Instant before, int atMost) {
+    private int prune(String lockSql, String deleteSql, Instant before, int atMost) {
         int pruned = 0;
-        for (int last = BATCH; last == BATCH && pruned < atMost; pruned += last) {
+        for (int lastBatchSize = BATCH; lastBatchSize == BATCH && pruned < atMost; pruned += lastBatchSize) {
             Map<String, ?> parameters =
                     Map.of("before", before.toEpochMilli(), "atMost", Math.min(BATCH, atMost - pruned));
-            last = connections.runInTransaction(session -> pruneBatch(session, lock, delete, parameters));
+            lastBatchSize =
+                    connections.runInTransaction(session -> pruneBatch(session, lockSql, deleteSql, parameters));
         }
         return pruned;
     }
 
-    private static int pruneBatch(SqlSession session, String lock, String delete, Map<String, ?> parameters)
+    private static int pruneBatch(SqlSession session, String lockSql, String deleteSql, Map<String, ?> parameters)
             throws SQLException {
         record Expired(String id, Optional<IdempotencyKey> key) {}
         List<Expired> expired = session.query(
-                lock,
+                lockSql,
                 parameters,
                 row -> new Expired(
                         row.getString("id"),
@@ -142,7 +148,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
         List<IdempotencyKey> keys =
                 expired.stream().flatMap(task -> task.key().stream()).sorted().toList();
         session.batch(DELETE_KEY, keys, key -> Map.of("task", key.task(), "key", key.storedKey(session.database())));
-        session.batch(delete, expired, task -> Map.of("id", task.id()));
+        session.batch(deleteSql, expired, task -> Map.of("id", task.id()));
         return expired.size();
     }
 }

@@ -14,14 +14,15 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Inserts new tasks, except those whose idempotency key exists. The keys have their own table, whose primary key
- * enforces their uniqueness. A key stays in that table when its task moves to the history.
+ * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a
+ * key <em>owns</em> the key. The idempotency keys have their own table, which enforces their uniqueness. A key stays in
+ * that table when its task moves to the {@linkplain TaskHistory history table}.
  */
 final class TaskInsertion {
 
     /**
-     * The maximum number of attempts to insert the keys. Housekeeping may delete a task after its key was found, and
-     * the key is then inserted again.
+     * The maximum number of attempts to insert the keys. The periodic cleanup may delete a finished task after its key
+     * was found, and the key is then inserted again.
      */
     private static final int MAX_ATTEMPTS = 3;
 
@@ -36,7 +37,7 @@ final class TaskInsertion {
     private static final String INSERT_ALL_IN_POSTGRESQL =
             INSERT_INTO + " SELECT {cluster}, * FROM unnest(" + Column.join(Column.ALL, Column::arrayParameter) + ")";
 
-    /** See {@link Database#ignoresDuplicates}. */
+    /** Inserts a key, and skips an existing key if the database {@link Database#ignoresDuplicates}. */
     private static final String INSERT_KEY = """
             INSERT INTO {keys} (cluster, task, idempotency_key, id) VALUES ({cluster}, :task, :key, :id)
             {postgresql ON CONFLICT (cluster, task, idempotency_key) DO NOTHING}
@@ -81,22 +82,23 @@ final class TaskInsertion {
     List<TaskRecord> write(SqlSession session) throws SQLException {
         Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : acquireKeys(session);
         List<TaskRecord> stored = new ArrayList<>();
-        List<TaskRecord> fresh = new ArrayList<>();
+        List<TaskRecord> newTasks = new ArrayList<>();
         for (TaskRecord task : tasks) {
             TaskRecord owner = IdempotencyKey.of(task).map(owners::get).orElse(task);
+            // Version 0 marks a task of this submission, whose row is inserted with version 1.
             stored.add(owner.version() == 0 ? owner.withVersion(1) : owner);
             if (owner == task) {
-                fresh.add(task);
+                newTasks.add(task);
             }
         }
-        if (fresh.size() == 1) {
-            session.update(INSERT, Column.values(Column.ALL, fresh.get(0), encryptedColumns));
+        if (newTasks.size() == 1) {
+            session.update(INSERT, Column.values(Column.ALL, newTasks.get(0), encryptedColumns));
         } else if (session.database() == Database.POSTGRESQL) {
-            for (List<TaskRecord> batch : SqlSession.partition(fresh)) {
+            for (List<TaskRecord> batch : SqlSession.partition(newTasks)) {
                 session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, encryptedColumns));
             }
         } else {
-            session.batch(INSERT, fresh, task -> Column.values(Column.ALL, task, encryptedColumns));
+            session.batch(INSERT, newTasks, task -> Column.values(Column.ALL, task, encryptedColumns));
         }
         return stored;
     }
@@ -107,16 +109,16 @@ final class TaskInsertion {
             insertKeys(session);
             Map<IdempotencyKey, String> ids = readKeys(session);
             Map<IdempotencyKey, TaskRecord> owners = new HashMap<>();
-            List<String> others = new ArrayList<>();
+            List<String> earlierOwnerIds = new ArrayList<>();
             firstByKey.forEach((key, task) -> {
                 String id = ids.get(key);
                 if (task.id().equals(id)) {
                     owners.put(key, task);
                 } else if (id != null) {
-                    others.add(id);
+                    earlierOwnerIds.add(id);
                 }
             });
-            for (TaskRecord existing : find(session, others)) {
+            for (TaskRecord existing : find(session, earlierOwnerIds)) {
                 IdempotencyKey.of(existing).ifPresent(key -> owners.put(key, existing));
             }
             if (owners.keySet().containsAll(firstByKey.keySet())) {
@@ -126,7 +128,7 @@ final class TaskInsertion {
                 throw new TaskStoreException(
                         "The submission failed, because an existing task with the same idempotency key cannot be "
                                 + "read. Its id is one of "
-                                + others
+                                + earlierOwnerIds
                                 + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
                                 + session.dialect().sql("{keys}") + ".",
                         null);

@@ -25,9 +25,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs the queries of operators. A query finds the task names by skipping through an index, and then reads
- * a limited number of index entries for each name. The cost therefore depends on the number of names and not on the
- * number of tasks.
+ * Runs the queries that list and count tasks for {@link JdbcTaskStore}. A query finds the task names by skipping
+ * through an index, and then reads a limited number of index entries for each name. The cost therefore depends on the
+ * number of names and not on the number of tasks.
+ *
+ * <p>A <em>queue</em> consists of the waiting tasks of one name and method signature. The statements are templates with
+ * the placeholders of {@link TaskTables}.
  */
 record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
@@ -38,7 +41,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final int MAX_CLUSTERS_LOGGED = 20;
 
-    private static final Comparator<IndexEntry> NEWEST = Comparator.comparing(IndexEntry::submittedAt)
+    private static final Comparator<IndexEntry> NEWEST_FIRST = Comparator.comparing(IndexEntry::submittedAt)
             .thenComparing(IndexEntry::id)
             .reversed();
 
@@ -124,8 +127,8 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String RUNNING_CLUSTERS = "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {now}";
 
     /**
-     * Returns the parameters that select the names after this name. With only the strict bound, H2 would read every
-     * index entry of the previous name.
+     * Returns the parameters that select the names after this name. {@code from} is the smallest possible later name.
+     * With only {@code task > :previous}, H2 would read every index entry of the previous name.
      */
     private static Map<String, Object> after(String previous) {
         return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
@@ -154,7 +157,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private @Nullable Duration oldestDue() {
         return queues().stream()
-                .flatMap(queue -> number(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
+                .flatMap(queue -> queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
                 .max(Comparator.naturalOrder())
                 .map(Duration::ofMillis)
                 .orElse(null);
@@ -165,12 +168,12 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 .map(queue -> new WaitingTasks(
                         queue.task(),
                         queue.signature(),
-                        number(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
+                        queryNumber(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
                 .filter(waiting -> waiting.count() > 0)
                 .toList();
     }
 
-    private Optional<Long> number(String sql, TaskQueue queue, int rowsAtMost) {
+    private Optional<Long> queryNumber(String sql, TaskQueue queue, int rowsAtMost) {
         Map<String, ?> parameters = Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost);
         return connections.queryOne(sql, parameters, row -> row.getLong(1));
     }
@@ -213,21 +216,22 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
      * only the first name of the result is complete, and the next statement continues after that name.
      */
     List<FailedRun> failedRuns(int atMostPerName) {
-        List<FailedRun> all = new ArrayList<>();
+        List<FailedRun> failedRuns = new ArrayList<>();
         List<FailedRun> next = failedRunsAfter("", atMostPerName);
         while (next.size() == atMostPerName) {
             String first = next.get(0).task();
-            next.stream().filter(run -> run.task().equals(first)).forEach(all::add);
+            next.stream().filter(run -> run.task().equals(first)).forEach(failedRuns::add);
             next = failedRunsAfter(first, atMostPerName);
         }
-        all.addAll(next);
-        return all;
+        failedRuns.addAll(next);
+        return failedRuns;
     }
 
     private List<FailedRun> failedRunsAfter(String name, int atMost) {
         Map<String, Object> parameters = after(name);
         parameters.put("atMost", atMost);
-        // The age of a time long before 1970 would overflow in milliseconds.
+        // A corrupt row may have a time long before 1970, whose age would overflow in milliseconds. So 0 is the
+        // minimum.
         return connections.query(
                 FAILED_RUNS,
                 parameters,
@@ -272,7 +276,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             List<String> ids = positions.stream().map(IndexEntry::id).toList();
             quarantine.find(ids, false).stream()
                     .filter(wanted)
-                    .sorted(Comparator.comparing(IndexEntry::of, NEWEST))
+                    .sorted(Comparator.comparing(IndexEntry::of, NEWEST_FIRST))
                     .forEach(page::add);
             if (positions.size() < size) {
                 break;
@@ -298,7 +302,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             List<IndexEntry> ofTask = connections.query(
                     sql, parameters, row -> new IndexEntry(Instant.ofEpochMilli(row.getLong(1)), row.getString(2)));
             newest = Stream.concat(newest.stream(), ofTask.stream())
-                    .sorted(NEWEST)
+                    .sorted(NEWEST_FIRST)
                     .limit(atMost)
                     .toList();
         }

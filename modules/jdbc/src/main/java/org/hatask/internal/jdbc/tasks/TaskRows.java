@@ -23,8 +23,9 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the results of task queries, separated into readable tasks and corrupt rows. An instance is used by one
- * thread.
+ * Runs task queries, and collects their rows as readable tasks or as corrupt rows. One corrupt row thus does not fail a
+ * whole query. The caller passes the corrupt rows to {@link CorruptRowQuarantine}, which <em>quarantines</em> them: it
+ * marks their state so that the store ignores them. An instance is used by one thread.
  */
 final class TaskRows {
 
@@ -34,11 +35,14 @@ final class TaskRows {
     /** The attempts of a task that has not been started. */
     static final String NO_ATTEMPTS = "[]";
 
-    /** No task is changed this often. A row with a higher version is quarantined before the version can overflow. */
+    /**
+     * No real task is changed this many times. A row with a higher version is quarantined before the version can
+     * overflow.
+     */
     static final long MAX_VERSION = Long.MAX_VALUE / 2;
 
     private static final String FIND = """
-            -- CONCAT keeps the planner from reading all rows of the cluster through another index.
+            -- No index matches CONCAT, so the database looks up the ids instead of scanning all rows of the cluster.
             SELECT {columns}, worker, node_id FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             UNION ALL
             SELECT {columns}, NULL, NULL FROM {history} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
@@ -75,26 +79,31 @@ final class TaskRows {
     TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
         int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
-        // The selected prefix of a column may have been too short. Only the whole row can prove corruption.
-        List<CorruptRow> doubtful = corrupt.subList(corruptBefore, corrupt.size());
-        List<String> ids = doubtful.stream().map(CorruptRow::id).toList();
-        doubtful.clear();
+        // A summary selects only the start of long columns, so an intact row can look corrupt. Such rows are removed
+        // from
+        // the corrupt rows (through the sublist view) and read again in full.
+        List<CorruptRow> possiblyCorrupt = corrupt.subList(corruptBefore, corrupt.size());
+        List<String> ids = possiblyCorrupt.stream().map(CorruptRow::id).toList();
+        possiblyCorrupt.clear();
         for (String id : ids) {
             find(List.of(id), true);
         }
         return map(TaskRecord::summary);
     }
 
-    /** Adds the tasks with these ids, from either table. */
-    TaskRows find(Collection<String> ids, boolean payloads) throws SQLException {
+    /**
+     * Adds the tasks with these ids, from the task table or the history table. Reads only {@linkplain
+     * TaskRecord#summary summaries} unless {@code withPayloads} is true.
+     */
+    TaskRows find(Collection<String> ids, boolean withPayloads) throws SQLException {
         for (List<String> batch : SqlSession.partition(ids.stream().distinct().toList())) {
-            if (payloads) {
+            if (withPayloads) {
                 select(FIND, Map.of("ids", batch));
             } else {
                 selectSummaries(FIND_SUMMARIES, Map.of("ids", batch));
             }
         }
-        // A restored or forged row may have the id of a row in the other table.
+        // An id can be in both tables if a row was restored from a backup or forged. The first row is kept.
         Set<String> seen = new HashSet<>();
         tasks.removeIf(task -> !seen.add(task.id()));
         return this;
@@ -107,7 +116,7 @@ final class TaskRows {
                 .findFirst();
     }
 
-    /** Replaces each collected task. */
+    /** Replaces each collected task in place, and returns this object. */
     TaskRows map(UnaryOperator<TaskRecord> change) {
         tasks.replaceAll(change);
         return this;
@@ -121,34 +130,39 @@ final class TaskRows {
         return corrupt;
     }
 
-    private boolean add(ResultSet row, boolean payloads) throws SQLException {
-        // A row without an accepted key is not corrupt and is not quarantined. The key scan counts such rows.
+    /**
+     * Adds the row to the tasks or to the corrupt rows. Returns false if the row is skipped; callers ignore the result.
+     */
+    private boolean add(ResultSet row, boolean withPayloads) throws SQLException {
+        // A row whose encryption key this node lacks is skipped, but is not corrupt. EncryptionKeyScan counts such
+        // rows.
         if (row.getString("state").startsWith(QUARANTINE_PREFIX) || !encryptedColumns.accepts(row)) {
             return false;
         }
         try {
-            return tasks.add(read(row, payloads));
+            return tasks.add(read(row, withPayloads));
         } catch (IllegalArgumentException e) {
             return corrupt.add(CorruptRow.of(row, String.valueOf(e.getMessage())));
         }
     }
 
-    private TaskRecord read(ResultSet row, boolean payloads) throws SQLException {
+    private TaskRecord read(ResultSet row, boolean withPayloads) throws SQLException {
         long version = row.getLong("version");
         if (version < 0 || version > MAX_VERSION) {
             throw new IllegalArgumentException("its version is out of range");
         }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
-        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", payloads)));
-        String failure = encryptedColumns.read(row, "failure", payloads);
-        String recurrence = encryptedColumns.read(row, "recurrence", payloads);
+        List<TaskAttempt> attempts =
+                attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", withPayloads)));
+        String failure = encryptedColumns.read(row, "failure", withPayloads);
+        String recurrence = encryptedColumns.read(row, "recurrence", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
                 version,
                 row.getString("task"),
                 row.getString("signature"),
-                Objects.requireNonNull(encryptedColumns.read(row, "arguments", payloads)),
+                Objects.requireNonNull(encryptedColumns.read(row, "arguments", withPayloads)),
                 state,
                 Objects.requireNonNull(time(row, "submitted_at")),
                 row.getString("submitted_by"),
@@ -162,9 +176,9 @@ final class TaskRows {
                 lease(row),
                 row.getBoolean("cancel_requested"),
                 attempts,
-                encryptedColumns.read(row, "progress", payloads),
-                encryptedColumns.read(row, "checkpoint", payloads),
-                encryptedColumns.read(row, "result", payloads),
+                encryptedColumns.read(row, "progress", withPayloads),
+                encryptedColumns.read(row, "checkpoint", withPayloads),
+                encryptedColumns.read(row, "result", withPayloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),

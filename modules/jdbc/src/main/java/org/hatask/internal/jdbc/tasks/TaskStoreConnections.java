@@ -46,8 +46,8 @@ final class TaskStoreConnections implements AutoCloseable {
     private final EncryptedColumns encryptedColumns;
 
     /**
-     * Created for the first connection. Created again when the clock offset changes, because the dialect's SQL for the
-     * current time contains the offset.
+     * The SQL dialect, created for the first connection. Created again when the clock offset changes, because the
+     * dialect's SQL for the current time contains the offset.
      */
     private volatile @Nullable CachedDialect dialect;
 
@@ -156,11 +156,10 @@ final class TaskStoreConnections implements AutoCloseable {
                 return pool.execute(timeouts.network(), connection -> runOn(connection, mode, timeouts, work));
             } catch (SQLException e) {
                 // In both cases nothing was written, so a retry is safe. A read-only error suggests a database
-                // failover.
-                // The pool has discarded that connection, and a new connection may reach the writable server.
-                boolean repeat =
+                // failover. The pool has discarded that connection, and a new one may reach the writable server.
+                boolean shouldRetry =
                         SqlStates.isRolledBack(e) && attempt < MAX_ATTEMPTS || SqlStates.isReadOnly(e) && attempt == 1;
-                if (!repeat) {
+                if (!shouldRetry) {
                     throw translate(e);
                 }
                 log.info(

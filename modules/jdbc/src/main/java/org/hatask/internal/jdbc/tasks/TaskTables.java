@@ -15,13 +15,14 @@ import org.hatask.internal.jdbc.SqlDialect;
  * Defines the {@linkplain SqlDialect placeholders} that the statements of the task store share, and checks the
  * database's version.
  *
- * <p>Every statement that finds rows is restricted to the cluster. Statements that change a row by its id are not
- * restricted, because ids are unique across clusters and the id comes from a restricted statement.
+ * <p>Every statement that finds rows is restricted to this node's cluster, because several clusters can share the
+ * tables. Statements that change a row by its id are not restricted, because ids are unique across clusters and the id
+ * comes from a restricted statement.
  *
  * <p>Every query is bounded: the query scans one index in index order, and stops at a limit. H2 follows an index only
  * if {@code ORDER BY} names the leading columns, but MySQL may then sort. The statements therefore use {@code ORDER BY
- * {h2 cluster,} ...}. A lower bound such as {@code >= {earliest}} keeps a scan from reading the index entries that are
- * null.
+ * {h2 cluster,} ...}. A lower bound such as {@code >= {earliest}} is true for every time, and only keeps a scan from
+ * reading the index entries that are null.
  */
 final class TaskTables {
 
@@ -78,27 +79,28 @@ final class TaskTables {
     }
 
     private static Database requireSupported(Connection connection, JdbcStoreSettings settings) throws SQLException {
-        DatabaseMetaData data = connection.getMetaData();
-        String product = data.getDatabaseProductName();
+        DatabaseMetaData metaData = connection.getMetaData();
+        String product = metaData.getDatabaseProductName();
         // MariaDB reports its version as "5.5.5-10.11.6-MariaDB", which MySQL's driver parses as version 5.5.
-        Matcher mariaVersion = MARIADB_VERSION.matcher(data.getDatabaseProductVersion());
-        boolean namesMaria = mariaVersion.find();
-        boolean maria = namesMaria || product.equalsIgnoreCase("mariadb");
-        int version = namesMaria
+        Matcher mariaVersion = MARIADB_VERSION.matcher(metaData.getDatabaseProductVersion());
+        boolean versionNamesMariaDb = mariaVersion.find();
+        boolean isMariaDb = versionNamesMariaDb || product.equalsIgnoreCase("mariadb");
+        // Versions are compared as 100 * major + minor, so 1006 means 10.6.
+        int version = versionNamesMariaDb
                 ? 100 * Integer.parseInt(mariaVersion.group(1)) + Integer.parseInt(mariaVersion.group(2))
-                : 100 * data.getDatabaseMajorVersion() + data.getDatabaseMinorVersion();
+                : 100 * metaData.getDatabaseMajorVersion() + metaData.getDatabaseMinorVersion();
         Database found = Database.of(connection);
-        int oldest =
+        int oldestSupported =
                 switch (found) {
                     case POSTGRESQL -> 1200;
-                    case MYSQL -> maria ? 1006 : 800;
+                    case MYSQL -> isMariaDb ? 1006 : 800;
                     case H2 -> 202;
                     case OTHER -> Integer.MAX_VALUE;
                 };
-        if (version < oldest) {
+        if (version < oldestSupported) {
             throw new TaskTablesException(
                     "Durable tasks cannot be stored in the database of the data source " + settings.dataSourceName()
-                            + ", which is " + product + " " + data.getDatabaseProductVersion() + ".",
+                            + ", which is " + product + " " + metaData.getDatabaseProductVersion() + ".",
                     "Use PostgreSQL 12, MariaDB 10.6, MySQL 8.0, H2 2.2 or a later version, or set another "
                             + "ha.task-store.type.",
                     null);

@@ -17,7 +17,8 @@ import org.hatask.spi.TaskRecord;
 
 /**
  * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version
- * that was read. Thread-safe.
+ * that was read. Finished tasks belong in the {@linkplain TaskHistory history table}; in PostgreSQL, the write moves
+ * them there at once. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
  */
 record TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
 
@@ -26,19 +27,28 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             + Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = :" + column.name())
             + " WHERE id = :id AND version = :oldVersion";
 
+    /** Locks the rows and reads their versions. {@code {primaryKey}} is an index hint for MySQL. */
     private static final String LOCK_VERSIONS =
             "SELECT id, version FROM {tasks} {primaryKey} WHERE id IN (:ids) ORDER BY id FOR UPDATE";
 
-    /** The table {@code c} of changes, made from {@link Column#arrays}. */
+    /**
+     * A FROM item that turns the array parameters of {@link Column#arrays} into a table {@code c}, with one row per
+     * changed task.
+     */
     private static final String CHANGES = "unnest(CAST(:id AS text[]), CAST(:oldVersion AS int8[]), "
             + Column.join(Column.UPDATED_COLUMNS, Column::arrayParameter) + ") AS c (task_id, old_version, "
             + Column.join(Column.UPDATED_COLUMNS, Column::name) + ")";
 
-    /** Joins each change {@code c} with its row {@code t}. */
-    private static final String UNCHANGED_ROW = """
+    /**
+     * The last FROM item and the WHERE clause that join each change {@code c} with its stored row {@code t}, if that
+     * row still has the expected version. The subquery {@code k} finds the physical address ({@code ctid}) of the row.
+     * {@code OFFSET 0} keeps PostgreSQL from merging the subquery into a join with another order.
+     */
+    private static final String JOIN_ROW_WITH_EXPECTED_VERSION = """
             -- Finds the rows one by one through the primary key, in the order of the changes, which prevents deadlocks.
             LATERAL (SELECT ctid FROM {tasks} WHERE id = c.task_id AND version = c.old_version OFFSET 0) k
-            -- Releases before November 2025 ("Add missing EPQ recheck for TID Scan") need the second version check.
+            -- The row version is compared again, because PostgreSQL releases before November 2025 do not recheck the ctid
+            -- after a concurrent update (fixed by the commit "Add missing EPQ recheck for TID Scan").
             WHERE t.ctid = k.ctid AND t.version = c.old_version
             """;
 
@@ -46,22 +56,26 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             .formatted(
                     Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = c." + column.name()),
                     CHANGES,
-                    UNCHANGED_ROW);
+                    JOIN_ROW_WITH_EXPECTED_VERSION);
 
-    private static final String END_ALL_IN_POSTGRESQL =
-            """
+    /** Deletes finished tasks from the task table, and inserts them into the history with their new values. */
+    private static final String FINISH_ALL_IN_POSTGRESQL = """
             WITH c AS (SELECT * FROM %s),
                  ended AS (DELETE FROM {tasks} t USING c, %s RETURNING t.*)
             INSERT INTO {history} ({columns})
             SELECT ended.cluster, %s FROM ended JOIN c ON c.task_id = ended.id
             RETURNING id
-            """.formatted(CHANGES, UNCHANGED_ROW, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
+            """.formatted(
+                    CHANGES, JOIN_ROW_WITH_EXPECTED_VERSION, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
 
     private static String newestValue(Column column) {
         return (Column.UPDATED_COLUMNS.contains(column) ? "c." : "ended.") + column.name();
     }
 
-    /** Writes the tasks, and returns for each task whether the version check passed. */
+    /**
+     * Writes the tasks, and returns for each task whether the version check passed. A task that is already in the
+     * history moves back to the task table.
+     */
     List<Boolean> replace(List<TaskRecord> changed) {
         if (changed.isEmpty()) {
             return List.of();
@@ -72,17 +86,20 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
                 .sorted(Comparator.comparing(i -> changed.get(i).id()))
                 .toList();
         List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        List<Boolean> written = update(sorted);
-        Boolean[] all = new Boolean[sorted.size()];
-        for (int i = 0; i < all.length; i++) {
-            // A task that was not written was changed by another node, or is in the history and is now retried.
-            all[order.get(i)] = written.get(i) || history.moveBack(sorted.get(i));
+        List<Boolean> written = writeToTaskTable(sorted);
+        Boolean[] results = new Boolean[sorted.size()];
+        for (int i = 0; i < results.length; i++) {
+            // If no row matched, either another node has changed the task, or the task is in the history (for example
+            // when
+            // an operator retries a failed task).
+            results[order.get(i)] = written.get(i) || history.moveBack(sorted.get(i));
         }
-        return List.of(all);
+        return List.of(results);
     }
 
-    private List<Boolean> update(List<TaskRecord> sorted) {
-        if (connections.database() == Database.POSTGRESQL && ids(sorted).size() == sorted.size()) {
+    private List<Boolean> writeToTaskTable(List<TaskRecord> sorted) {
+        // One statement can change a row only once, so the PostgreSQL statements need a batch without repeated ids.
+        if (connections.database() == Database.POSTGRESQL && distinctIds(sorted).size() == sorted.size()) {
             Set<String> written = updateInPostgreSql(sorted);
             return sorted.stream().map(task -> written.contains(task.id())).toList();
         } else if (sorted.size() == 1) {
@@ -105,7 +122,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
     /** Compares the versions under a lock, because the drivers of MySQL and MariaDB may not report the counts of a batch. */
     private List<Boolean> lockAndUpdate(SqlSession session, List<TaskRecord> sorted) throws SQLException {
         Map<String, Long> versions = new HashMap<>();
-        for (List<String> batch : SqlSession.partition(ids(sorted))) {
+        for (List<String> batch : SqlSession.partition(distinctIds(sorted))) {
             session.query(
                             LOCK_VERSIONS,
                             Map.of("ids", batch),
@@ -115,6 +132,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         List<Boolean> written = new ArrayList<>();
         List<TaskRecord> matching = new ArrayList<>();
         for (TaskRecord task : sorted) {
+            // Also increments the version in the map, for a later change of the same task in this batch.
             boolean matches = versions.replace(task.id(), task.version(), task.version() + 1);
             written.add(matches);
             if (matches) {
@@ -136,24 +154,25 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         try {
             return updateAndFinish(open, finished);
         } catch (TaskStoreException e) {
-            Set<String> duplicates = quarantine.quarantineDuplicates(() -> ids(finished), e);
+            // Rethrows the exception, unless the history already has a row with the id of a finished task.
+            Set<String> duplicates = quarantine.quarantineDuplicates(() -> distinctIds(finished), e);
             finished.removeIf(task -> duplicates.contains(task.id()));
             return updateAndFinish(open, finished);
         }
     }
 
     private Set<String> updateAndFinish(List<TaskRecord> open, List<TaskRecord> finished) {
-        SqlCallback<SqlSession, Set<String>> both = session -> {
-            Set<String> written = new HashSet<>(writeAll(session, UPDATE_ALL_IN_POSTGRESQL, open));
-            written.addAll(writeAll(session, END_ALL_IN_POSTGRESQL, finished));
+        SqlCallback<SqlSession, Set<String>> bothStatements = session -> {
+            Set<String> written = new HashSet<>(executeWithArrays(session, UPDATE_ALL_IN_POSTGRESQL, open));
+            written.addAll(executeWithArrays(session, FINISH_ALL_IN_POSTGRESQL, finished));
             return written;
         };
         return finished.isEmpty() || open.isEmpty()
-                ? connections.runReadCommitted(both)
-                : connections.runInTransaction(both);
+                ? connections.runReadCommitted(bothStatements)
+                : connections.runInTransaction(bothStatements);
     }
 
-    private List<String> writeAll(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
+    private List<String> executeWithArrays(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
         if (tasks.isEmpty()) {
             return List.of();
         }
@@ -167,7 +186,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         return connections.values(Column.UPDATED_COLUMNS, task);
     }
 
-    private static List<String> ids(List<TaskRecord> tasks) {
+    private static List<String> distinctIds(List<TaskRecord> tasks) {
         return tasks.stream().map(TaskRecord::id).distinct().toList();
     }
 }
