@@ -54,9 +54,9 @@ final class HaClusterExtension implements ParameterResolver, BeforeEachCallback,
     }
 
     private static void close(ExtensionContext context) {
-        HaTestCluster own = store(context).remove(HaTestCluster.class, HaTestCluster.class);
-        if (own != null) {
-            own.close();
+        HaTestCluster ownCluster = store(context).remove(HaTestCluster.class, HaTestCluster.class);
+        if (ownCluster != null) {
+            ownCluster.close();
         }
     }
 }

@@ -61,11 +61,12 @@ public final class HaTestCluster {
     /** The in-memory task stores, by cluster name. */
     private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
 
-    private final RunRecorder runs = new RunRecorder();
+    private final RunRecorder runRecorder = new RunRecorder();
 
     /** Copied on write, because other threads of the test may be reading the map. */
     private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
 
+    /** Whether an earlier node has already initialized the shared database. */
     private boolean hasDatabase;
 
     HaTestCluster(Class<?> test) {
@@ -137,17 +138,19 @@ public final class HaTestCluster {
         }
         hasDatabase = true;
         properties.addAll(additional);
-        TaskStoreConnection tasks = new TaskStoreConnection(clock);
+        TaskStoreConnection taskStoreConnection = new TaskStoreConnection(clock);
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();
-        TaskObserver observer = runs.observer(node.id(), process);
+        TaskObserver observer = runRecorder.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
-                test, settings, properties, (context, configuration) -> share(context, tasks, observer));
-        runs.registerTaskNames(started.getBean(ClusterState.class).view().self());
-        process.complete(new NodeProcess(node.id(), started, tasks));
+                test, settings, properties, (context, configuration) -> share(context, taskStoreConnection, observer));
+        runRecorder.registerTaskNames(started.getBean(ClusterState.class).view().self());
+        process.complete(new NodeProcess(node.id(), started, taskStoreConnection));
         return process.join();
     }
 
-    private void share(ConfigurableApplicationContext context, TaskStoreConnection tasks, TaskObserver observer) {
+    /** Registers the in-memory coordination, network and task store that all nodes of the test share. */
+    private void share(
+            ConfigurableApplicationContext context, TaskStoreConnection taskStoreConnection, TaskObserver observer) {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
         beans.registerSingleton("haMemoryServer", coordination);
         beans.registerSingleton("haMemoryNetwork", network);
@@ -155,20 +158,22 @@ public final class HaTestCluster {
         if (usesDatabaseForTasks(environment)) {
             // The type may follow from ha.coordination.type, but the nodes of a test coordinate in memory.
             TestPropertyValues.of("ha.task-store.type=jdbc").applyTo(environment);
-            beans.addBeanPostProcessor(tasks);
+            beans.addBeanPostProcessor(taskStoreConnection);
         } else {
             TaskStore store = memoryStores.computeIfAbsent(
                     environment.getRequiredProperty("ha.cluster"),
                     cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
-            // Primary, so that it also replaces a custom store. The nodes share the store, so no node may close it.
-            RootBeanDefinition definition = new RootBeanDefinition(TaskStore.class, () -> tasks.wrap(store));
+            // A primary bean, so that it also replaces a custom store. The nodes share the store, so no node may close
+            // it.
+            RootBeanDefinition definition =
+                    new RootBeanDefinition(TaskStore.class, () -> taskStoreConnection.wrap(store));
             definition.setPrimary(true);
             definition.setDestroyMethodName("");
             ((BeanDefinitionRegistry) beans).registerBeanDefinition("haTestTaskStore", definition);
         }
         // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
         // task metrics.
-        context.addBeanFactoryPostProcessor(complete -> complete.registerSingleton("haTestRuns", observer));
+        context.addBeanFactoryPostProcessor(beanFactory -> beanFactory.registerSingleton("haTestRuns", observer));
     }
 
     private static boolean usesDatabaseForTasks(Environment environment) {
@@ -177,7 +182,7 @@ public final class HaTestCluster {
     }
 
     RunRecorder runs() {
-        return runs;
+        return runRecorder;
     }
 
     /** Returns the node with this id, for example {@code n1}, whether running or not. */
@@ -263,7 +268,7 @@ public final class HaTestCluster {
      * @throws IllegalArgumentException if no node has declared this task
      */
     public void killAfter(String task) {
-        runs.killAfter(task);
+        runRecorder.killAfter(task);
     }
 
     /**
@@ -355,7 +360,7 @@ public final class HaTestCluster {
      * @throws IllegalArgumentException if no node has declared this task
      */
     public List<Run> runsOf(String task) {
-        return runs.runsOf(task);
+        return runRecorder.runsOf(task);
     }
 
     /** Waits until the member list of every active node contains exactly the active nodes of its cluster. */
@@ -387,7 +392,7 @@ public final class HaTestCluster {
 
     void close() {
         try {
-            runs.verifyKills();
+            runRecorder.verifyKills();
         } finally {
             nodes.values().forEach(HaTestNode::kill);
             nodes.values().forEach(HaTestNode::awaitClosed);

@@ -49,9 +49,10 @@ public final class HaTestNode {
     }
 
     /**
-     * Calls a bean of this node on a new thread, like an incoming request. Returns as soon as a node has started the called task, so
-     * that the test can kill that node during the task. Also returns when the work has finished, or after ten seconds, for example if
-     * the work waits for a master or for a durable task.
+     * Calls a bean of this node on a new thread, like an incoming request. Returns as soon as a node has started the task that the work
+     * calls directly, so that the test can kill that node during the task. Also returns when the work has finished, or after ten
+     * seconds, for example if the work waits for a master. The start of a durable task is not detected, because the call only stores
+     * that task.
      *
      * @return a future for the result, which fails if the work throws, or if this node is killed first
      */
@@ -108,7 +109,10 @@ public final class HaTestNode {
         return current != null && !current.isDead();
     }
 
-    /** Returns whether the node runs, is reachable, and is not kept out of the cluster because of its declarations. */
+    /**
+     * Returns whether the node runs, is neither paused nor cut off, and was not rejected because its task declarations conflict with
+     * the cluster's.
+     */
     boolean isActive() {
         NodeProcess current = process;
         return current != null
@@ -117,7 +121,7 @@ public final class HaTestNode {
                 && !current.context().getBean(ClusterState.class).isRejected();
     }
 
-    /** Returns the name of the cluster that the node joined at its last start; empty before the first. */
+    /** Returns the name of the cluster that the node joined at its last start; empty before the first start. */
     String clusterName() {
         NodeProcess current = process;
         return current == null ? "" : current.clusterName();

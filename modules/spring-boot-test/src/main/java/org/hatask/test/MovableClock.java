@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 
-/** The system clock plus an offset that a test can increase. Thread-safe. */
+/**
+ * The system clock plus an offset that a test can increase with {@link HaTestCluster#moveClock}. The task stores of all nodes use this
+ * time. Thread-safe.
+ */
 final class MovableClock extends Clock {
 
     private final List<JdbcTaskStore> stores = new ArrayList<>();

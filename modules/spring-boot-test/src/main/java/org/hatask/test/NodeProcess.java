@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Simulates the process of one incarnation of a node. The other nodes detect a kill immediately, and the application context is closed
- * afterwards on another thread. Thread-safe.
+ * Simulates the process of one incarnation of a test node, from its start to its stop. The other nodes detect a kill immediately, and
+ * the application context is closed afterwards on another thread. Thread-safe.
  */
 final class NodeProcess {
 
@@ -28,8 +28,8 @@ final class NodeProcess {
     private final String id;
     private final ConfigurableApplicationContext context;
     private final TaskStoreConnection taskStore;
-    private final MemoryStore store;
-    private final MemoryPort port;
+    private final MemoryStore coordinationStore;
+    private final MemoryPort networkPort;
     private final Set<CompletableFuture<?>> calls = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> halted = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -44,8 +44,8 @@ final class NodeProcess {
         this.id = id;
         this.context = context;
         this.taskStore = taskStore;
-        this.store = context.getBean(MemoryStore.class);
-        this.port = context.getBean(MemoryPort.class);
+        this.coordinationStore = context.getBean(MemoryStore.class);
+        this.networkPort = context.getBean(MemoryPort.class);
     }
 
     ConfigurableApplicationContext context() {
@@ -95,8 +95,8 @@ final class NodeProcess {
     void cut() {
         isolated = true;
         taskStore.setCut(true);
-        port.cut();
-        store.disconnect();
+        networkPort.cut();
+        coordinationStore.disconnect();
     }
 
     /** Blocks the coordination and link threads before cutting the node off, so that the node does not detect the disconnection. */
@@ -104,9 +104,9 @@ final class NodeProcess {
         requireNotPaused();
         CompletableFuture<Void> resumed = new CompletableFuture<>();
         endOfPause = resumed;
-        context.getBean(Supervisor.class).stop(); // The supervisor would mistake a long pause for a stalled loop.
-        block(store.loop(), resumed);
-        block(port.reader(), resumed);
+        context.getBean(Supervisor.class).stop(); // The supervisor would mistake a long pause for a stalled thread.
+        block(coordinationStore.loop(), resumed);
+        block(networkPort.reader(), resumed);
         cut();
     }
 
@@ -128,8 +128,8 @@ final class NodeProcess {
     void resume() {
         isolated = false;
         taskStore.setCut(false);
-        store.reconnect();
-        port.restore();
+        coordinationStore.reconnect();
+        networkPort.restore();
         if (endOfPause.complete(null)) {
             context.getBean(Supervisor.class).start();
         }
@@ -166,14 +166,14 @@ final class NodeProcess {
             dead = true;
             taskStore.kill();
             // Close the link first. Otherwise the node could still report the loss of its mastership to a caller.
-            port.close();
-            store.disconnect();
+            networkPort.close();
+            coordinationStore.disconnect();
         }
         endOfPause.complete(null);
         calls.forEach(this::fail);
-        Thread end = new Thread(this::close, "end of " + id);
-        end.setDaemon(true);
-        end.start();
+        Thread closingThread = new Thread(this::close, "end of " + id);
+        closingThread.setDaemon(true);
+        closingThread.start();
     }
 
     /**

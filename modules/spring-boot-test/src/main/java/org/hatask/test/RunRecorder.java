@@ -37,7 +37,7 @@ final class RunRecorder {
     /** The task names of all nodes that were ever started. */
     private final Set<String> taskNames = new ConcurrentSkipListSet<>();
 
-    /** False if a node has so many tasks that its member record omits their names. */
+    /** False if a node has so many tasks that its entry in the coordination store omits their names. */
     private volatile boolean hasAllNames = true;
 
     void registerTaskNames(Node started) {

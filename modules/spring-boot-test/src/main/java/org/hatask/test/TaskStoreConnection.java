@@ -27,7 +27,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     private volatile boolean isCutOff;
 
-    /** Releases the node's latest registration as a worker. */
+    /** Releases the node's latest registration in the task store, under which the node claims durable tasks. */
     private volatile Runnable releaseRegistration = () -> {};
 
     TaskStoreConnection(MovableClock clock) {

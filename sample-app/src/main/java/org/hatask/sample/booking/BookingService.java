@@ -17,8 +17,11 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Service;
 
 /**
- * Books trades on the master of the account, settles them on the master of the cluster, and creates reports on the workers. With
- * a cold standby, this bean exists only on the primary.
+ * Books trades on the master of the account, settles them on the master of the cluster, and creates reports on the workers. The
+ * accounts are divided into partitions, and each partition has its own master.
+ *
+ * <p>{@code @PrimaryOnly} has an effect only with a cold standby. This bean then exists only on the primary, which is the master of the
+ * cluster.
  */
 @Service
 @PrimaryOnly
@@ -37,9 +40,8 @@ public class BookingService {
     }
 
     /**
-     * Books an order. A retry after a node failure is safe, because the order's reference makes booking idempotent. The
-     * mastership check rejects a deposed master early, but only the fence in {@link Ledger} guarantees that a deposed master
-     * cannot write.
+     * Books an order. A retry after a node failure is safe, because the order's reference makes booking idempotent. The mastership
+     * check rejects a former master early, but only the fence in {@link Ledger} guarantees that a former master cannot write.
      */
     @HaTask(
             name = "book",

@@ -13,8 +13,11 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 
 /**
- * Sends trade confirmations to the counterparty. In this sample a table row stands for the message. A real service would hold a
- * connection to a messaging system, which only the primary should open.
+ * Sends trade confirmations to the counterparty. This sample only inserts a table row, where a real service would send a message
+ * through a connection to a messaging system.
+ *
+ * <p>{@code @PrimaryOnly} has an effect only with a cold standby, where the backup nodes must not open that connection. The bean then
+ * exists only on the primary, which is the master of the cluster. With other settings, every node has the bean.
  */
 @Service
 @PrimaryOnly
@@ -29,10 +32,13 @@ public class Confirmations {
     }
 
     /**
-     * Confirms a trade asynchronously, on any node. The task runs again if its node fails, so it has to be idempotent: the
-     * account and the number are the primary key of the confirmation.
+     * Confirms a trade asynchronously. A call only stores the task, and any node that has this bean executes it later. The task runs
+     * again if its node fails, so it has to be idempotent: a second insert for the same account and trade number violates the key of
+     * the table, and is ignored.
      *
-     * @throws IllegalStateException if another trade was confirmed with this number
+     * @param number the number of the trade in its account
+     * @param reference the client's reference of the order
+     * @throws IllegalStateException if this trade number was already confirmed with another reference
      */
     @HaTask(
             name = "confirm",
@@ -51,15 +57,15 @@ public class Confirmations {
                     .param("confirmedAt", OffsetDateTime.ofInstant(Instant.now(), ZoneOffset.UTC))
                     .update();
         } catch (DuplicateKeyException e) {
-            String confirmed = jdbc.sql(
+            String storedReference = jdbc.sql(
                             "SELECT reference FROM confirmation WHERE account = :account AND trade_number = :number")
                     .param("account", account)
                     .param("number", number)
                     .query(String.class)
                     .single();
-            if (!confirmed.equals(reference)) {
+            if (!storedReference.equals(reference)) {
                 throw new IllegalStateException(
-                        "Trade " + number + " of " + account + " was confirmed as " + confirmed + ", but it is "
+                        "Trade " + number + " of " + account + " was confirmed as " + storedReference + ", but it is "
                                 + reference,
                         e);
             }

@@ -18,9 +18,10 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Stores the trades. Every writing transaction first passes the fence, which serializes the writers of a partition and rejects a
- * writer whose epoch is older than that of an earlier write. The isolation level is READ COMMITTED, so that each writer sees the
- * rows of the previous one.
+ * Stores the trades. A former master may still be running, for example after a long pause, and must not write. Every writing
+ * transaction therefore first calls {@link JdbcFence#pass}. This check in the database rejects a writer whose epoch, a number that
+ * increases with every new master, is older than that of an earlier write. It also lets only one writer of a partition proceed at a
+ * time. The isolation level is READ COMMITTED, so that each writer sees the rows of the previous one.
  */
 @Repository
 public class Ledger {
@@ -115,7 +116,11 @@ public class Ledger {
                                COALESCE(SUM(ABS(quantity) * price), 0) AS turnover
                         FROM trade""")
                 .query((row, i) -> new Report(
-                        row.getLong("trades"), row.getLong("settled"), row.getBigDecimal("turnover"), largest(), node))
+                        row.getLong("trades"),
+                        row.getLong("settled"),
+                        row.getBigDecimal("turnover"),
+                        largestPositions(),
+                        node))
                 .single();
     }
 
@@ -129,7 +134,7 @@ public class Ledger {
                 .optional();
     }
 
-    private List<Report.Position> largest() {
+    private List<Report.Position> largestPositions() {
         return jdbc.sql("""
                         SELECT contract, COUNT(*) AS trades, SUM(quantity) AS quantity,
                                SUM(ABS(quantity) * price) AS turnover

@@ -22,13 +22,13 @@ public class Contracts {
     private final Map<String, OptionContract> byId;
 
     public Contracts() {
-        Map<String, OptionContract> read = new LinkedHashMap<>();
+        Map<String, OptionContract> contractsById = new LinkedHashMap<>();
         for (OptionContract contract : readResource()) {
-            if (read.put(contract.id(), contract) != null) {
+            if (contractsById.put(contract.id(), contract) != null) {
                 throw new IllegalStateException("contracts.csv contains contract " + contract.id() + " twice");
             }
         }
-        this.byId = read;
+        this.byId = contractsById;
     }
 
     public Optional<OptionContract> find(String id) {
@@ -57,13 +57,13 @@ public class Contracts {
             throw new IllegalArgumentException("line 1: expected the header " + HEADER + " but found " + header);
         }
         List<OptionContract> contracts = new ArrayList<>();
-        int number = 1;
+        int lineNumber = 1;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-            number++;
+            lineNumber++;
             try {
                 contracts.add(parse(line));
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("line " + number + ": " + e.getMessage(), e);
+                throw new IllegalArgumentException("line " + lineNumber + ": " + e.getMessage(), e);
             }
         }
         return contracts;

@@ -50,15 +50,15 @@ public class Faults {
 
     /** Applies the current fault, if any, to the calling thread. */
     void apply() {
-        Fault now = fault;
-        if (now == null) {
+        Fault currentFault = fault;
+        if (currentFault == null) {
             return;
         }
-        if (now.failure) {
+        if (currentFault.failure) {
             throw new IllegalStateException("Injected fault: valuations fail on this node");
         }
         try {
-            now.cleared.await(now.delay.toMillis(), TimeUnit.MILLISECONDS);
+            currentFault.cleared.await(currentFault.delay.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("The valuation was interrupted", e);

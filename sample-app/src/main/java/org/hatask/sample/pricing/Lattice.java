@@ -1,8 +1,8 @@
 package org.hatask.sample.pricing;
 
 /**
- * The binomial lattice of Cox, Ross and Rubinstein (1979), with the dividend yield in the drift. Results are identical on every
- * machine, because Java's floating point is strict and the code uses {@link StrictMath}.
+ * Prices options with the binomial lattice of Cox, Ross and Rubinstein (1979), with the dividend yield in the drift. Results are
+ * identical on every machine, because Java's floating point is strict and the code uses {@link StrictMath}.
  */
 final class Lattice {
 
@@ -13,7 +13,10 @@ final class Lattice {
     /** The value at the root, and the sensitivities from the first two steps (Hull, "Greeks from the tree"). */
     record Root(double price, double delta, double gamma, double theta) {}
 
-    /** Values the contract: price, delta, gamma and theta from one lattice, vega and rho by bumping. */
+    /**
+     * Values the contract: price, delta, gamma and theta from one lattice, vega and rho from further lattices with a slightly changed
+     * ("bumped") volatility and rate.
+     */
     static Valuation value(OptionContract contract, int steps, String node) {
         Root root = root(contract, steps);
         // Dividing by two instead of by the bump size gives the change per percentage point.
@@ -46,18 +49,18 @@ final class Lattice {
         for (int j = 0; j <= steps; j++) {
             values[j] = Math.max(0, sign * (spots[2 * j] - strike));
         }
-        double[] second = new double[3];
-        double[] first = new double[2];
-        boolean early = contract.style() == OptionContract.Style.AMERICAN;
+        double[] valuesAtStep2 = new double[3];
+        double[] valuesAtStep1 = new double[2];
+        boolean mayExerciseEarly = contract.style() == OptionContract.Style.AMERICAN;
         for (int i = steps - 1; i >= 0; i--) {
             stepBack(values, i, discount * probability, discount * (1 - probability));
-            if (early) {
+            if (mayExerciseEarly) {
                 exercise(values, i, spots, steps - i, sign, strike);
             }
             if (i == 2) {
-                System.arraycopy(values, 0, second, 0, 3);
+                System.arraycopy(values, 0, valuesAtStep2, 0, 3);
             } else if (i == 1) {
-                System.arraycopy(values, 0, first, 0, 2);
+                System.arraycopy(values, 0, valuesAtStep1, 0, 2);
             }
         }
         double spot = contract.spot();
@@ -65,10 +68,11 @@ final class Lattice {
         double low = spot * down;
         double highest = high * up;
         double lowest = low * down;
-        double delta = (first[1] - first[0]) / (high - low);
-        double gamma = ((second[2] - second[1]) / (highest - spot) - (second[1] - second[0]) / (spot - lowest))
+        double delta = (valuesAtStep1[1] - valuesAtStep1[0]) / (high - low);
+        double gamma = ((valuesAtStep2[2] - valuesAtStep2[1]) / (highest - spot)
+                        - (valuesAtStep2[1] - valuesAtStep2[0]) / (spot - lowest))
                 / ((highest - lowest) / 2);
-        double theta = (second[1] - values[0]) / (2 * step);
+        double theta = (valuesAtStep2[1] - values[0]) / (2 * step);
         return new Root(values[0], delta, gamma, theta);
     }
 

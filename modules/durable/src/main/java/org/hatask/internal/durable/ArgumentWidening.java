@@ -9,7 +9,12 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.NumberUtils;
 
-/** Converts and checks arguments that are passed as objects, as the compiler would in a direct call of the method. */
+/**
+ * Converts and checks arguments that are passed as objects, as the compiler would in an ordinary call of the method.
+ *
+ * <p>{@code HaTasks.prepare} and {@code HaSchedules.put} take arguments as {@code Object...}, so an {@code int} for a {@code long}
+ * parameter arrives as an {@code Integer}.
+ */
 final class ArgumentWidening {
 
     /** The numeric types in widening order. Each type can be converted to every later type. */
@@ -31,11 +36,12 @@ final class ArgumentWidening {
     }
 
     private static Object widen(Class<?> expected, Object argument) {
+        // Java widens a char to int and to all larger types, but not to short.
         Object number = argument instanceof Character character && expected != Short.class
                 ? (Object) (int) character
                 : argument;
-        int given = NUMBERS.indexOf(number.getClass());
-        if (given < 0 || NUMBERS.indexOf(expected) < given || expected == argument.getClass()) {
+        int givenIndex = NUMBERS.indexOf(number.getClass());
+        if (givenIndex < 0 || NUMBERS.indexOf(expected) < givenIndex || expected == argument.getClass()) {
             return argument;
         }
         return NumberUtils.convertNumberToTargetClass((Number) number, expected.asSubclass(Number.class));

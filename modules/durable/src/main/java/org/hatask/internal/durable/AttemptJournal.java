@@ -20,6 +20,9 @@ import org.hatask.spi.TaskStore;
 /**
  * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint is
  * written immediately, and the task waits for the write. Thread-safe.
+ *
+ * <p>Progress is a text for operators. A checkpoint is a value from which a later attempt continues. The task sets both through its
+ * {@code TaskContext}.
  */
 final class AttemptJournal implements Journal {
 
@@ -104,15 +107,15 @@ final class AttemptJournal implements Journal {
      * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a task that
      * runs in a loop may have no other way to notice the interrupt.
      */
-    private <T> T await(Future<T> written) throws InterruptedException, ExecutionException, TimeoutException {
+    private <T> T await(Future<T> pendingWrite) throws InterruptedException, ExecutionException, TimeoutException {
         if (!Thread.interrupted()) {
-            return written.get();
+            return pendingWrite.get();
         }
         try {
             if (savedAfterInterrupt.getAndSet(true)) {
                 throw new InterruptedException();
             }
-            return written.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            return pendingWrite.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
         } finally {
             Thread.currentThread().interrupt();
         }

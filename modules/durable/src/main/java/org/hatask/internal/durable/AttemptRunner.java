@@ -39,12 +39,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes each {@link ClaimedTask}. The runner stores the start of the attempt unless the claim has already done so, submits the attempt
- * to the executor, and stores the outcome. Each step runs on the thread that completed the previous step, and ends with a state transition
- * in {@link ClaimedTasks}. Thread-safe.
+ * Executes each {@link ClaimedTask}. The runner stores the start of the attempt unless the claim has already done so, submits the
+ * attempt to the executor, and stores the outcome. Each of these phases runs on the thread that completed the previous phase, and ends
+ * with a state transition in {@link ClaimedTasks}. Thread-safe.
  *
- * <p>One {@link ChangeWriter} writes the starts and a second one writes all later changes, so that starts and outcomes do not wait for each
- * other. A task uses the second writer only after the first writer has finished with the task.
+ * <p>A <em>step</em> is a function that derives the next record of a task from its current record. The <em>final change</em> is the
+ * step that ends the claim. A task is parked until an operator retries it when too many nodes have died while executing it; this number
+ * is the <em>poison limit</em>.
+ *
+ * <p>One {@link ChangeWriter} writes the starts and a second one writes all later changes, so that starts and outcomes do not wait for
+ * each other. A task uses the second writer only after the first writer has finished with the task.
  */
 final class AttemptRunner {
 
@@ -91,12 +95,13 @@ final class AttemptRunner {
     }
 
     /**
-     * Stops the engine after an unexpected error between two steps. The task would otherwise stay claimed forever, under a lease that is
-     * still renewed.
+     * Stops the engine after an unexpected error between two phases of a task. The task would otherwise stay claimed forever, under a
+     * lease that is still renewed.
      */
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
     /**
+     * @param replacementStep returns the step to store instead of calling the method, or null; see {@link Schedules#replacementStep}
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
      * @param onCapacity receives a task name for which this node may have a free slot again, on any thread
      */
@@ -141,12 +146,12 @@ final class AttemptRunner {
         return errors;
     }
 
-    /** Runs the next step of a task when the future completes, and reports an exception of that step. */
-    private <T> void whenComplete(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step) {
+    /** Runs the next phase of a task when the future completes, and reports an exception of that phase. */
+    private <T> void whenComplete(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> nextPhase) {
         future.whenComplete((value, error) -> {
             HeapGuard.awaitAvailable();
             try {
-                step.accept(value, error);
+                nextPhase.accept(value, error);
             } catch (RuntimeException | Error e) {
                 errors.report(e);
             }
@@ -173,6 +178,8 @@ final class AttemptRunner {
         TaskRecord current = claimed.record();
         boolean running = current.state() == TaskState.RUNNING;
         long epoch = epoch(task);
+        // A MASTER task needs the mastership. If the claim has already started the attempt, the epoch must be
+        // unchanged.
         boolean hasRole = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
@@ -250,7 +257,7 @@ final class AttemptRunner {
                     new AttemptJournal(claimed, changeWriter, store, codec));
         } catch (RuntimeException | Error e) {
             log.error(
-                    "Task {} could not be submitted to the executor and returns to the task store to run later",
+                    "Task {} could not be submitted to the executor. The task returns to the task store to run later",
                     claimed,
                     e);
             finish(claimed, this::releaseNow);
@@ -392,6 +399,7 @@ final class AttemptRunner {
         claimedTasks.all().forEach(this::excuseIfShuttingDown);
     }
 
+    /** Marks the running attempt so that a death of this node during the shutdown does not count towards the poison limit. */
     private void excuseIfShuttingDown(ClaimedTask claimed) {
         Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
@@ -420,7 +428,7 @@ final class AttemptRunner {
         return progress == null ? record : Transitions.withProgress(record, progress, record.checkpoint());
     }
 
-    /** Writes a change for which no step of the task waits, and logs a failure. */
+    /** Writes a change for which no phase of the task waits, and logs a failure. */
     private CompletableFuture<WriteResult> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
         return changeWriter.change(claimed, step).whenComplete((result, error) -> {
             if (error != null) {

@@ -29,11 +29,12 @@ final class BacklogMonitor {
     private final Mastership mastership;
     private final Set<TaskVariant> loggedVariants = new HashSet<>();
     private volatile Set<String> pausedNames = Set.of();
-    private volatile Map<String, Long> paused = Map.of();
+    private volatile Map<String, Long> waitingCountsByPausedName = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
-    private volatile long withoutKey;
-    private volatile Set<String> names = Set.of();
+    private volatile long tasksWithoutEncryptionKey;
+    private volatile Set<String> waitingNames = Set.of();
 
+    /** A task name with one method signature. Versions of the application may have different signatures for one name. */
     private record TaskVariant(String task, String signature) {
 
         static TaskVariant of(UnrunnableTasks tasks) {
@@ -49,7 +50,7 @@ final class BacklogMonitor {
 
     /** Returns the number of waiting tasks for each paused name. */
     Map<String, Long> paused() {
-        return paused;
+        return waitingCountsByPausedName;
     }
 
     /** Returns whether the name was paused at the last refresh. */
@@ -64,42 +65,43 @@ final class BacklogMonitor {
 
     /** Returns the names of all waiting tasks. The set is empty unless this node is the master or a name is paused. */
     Set<String> names() {
-        return names;
+        return waitingNames;
     }
 
-    /** Returns how many open tasks this node has no encryption key for. */
+    /** Returns how many unfinished tasks this node has no encryption key for. */
     long withoutKey() {
-        return withoutKey;
+        return tasksWithoutEncryptionKey;
     }
 
     synchronized void refresh() {
-        withoutKey = store.withoutKey();
+        tasksWithoutEncryptionKey = store.withoutKey();
         boolean isMaster = mastership.isHeld();
         Set<String> pausedInStore = store.paused();
         pausedNames = pausedInStore;
         // Counting a long backlog is expensive, so only the nodes that need the counts read them.
         List<WaitingTasks> waiting = isMaster || !pausedInStore.isEmpty() ? store.waiting() : List.of();
-        paused = waiting.stream()
-                .filter(kind -> pausedInStore.contains(kind.task()) && !TaskRuns.isDormantSignature(kind.signature()))
+        waitingCountsByPausedName = waiting.stream()
+                .filter(variant ->
+                        pausedInStore.contains(variant.task()) && !TaskRuns.isDormantSignature(variant.signature()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
-        names = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
+        waitingNames = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
         unrunnable = isMaster ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
         Set<TaskVariant> variants = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
-        loggedVariants.removeIf(kind -> logIfResolved(kind, variants, isMaster));
+        loggedVariants.removeIf(variant -> logIfResolved(variant, variants, isMaster));
         unrunnable.stream()
                 .filter(tasks -> loggedVariants.add(TaskVariant.of(tasks)))
                 .forEach(BacklogMonitor::logUnrunnable);
     }
 
     /** Returns whether the warning no longer applies. Only the master logs this, because a demoted node no longer checks the tasks. */
-    private static boolean logIfResolved(TaskVariant kind, Set<TaskVariant> unrunnable, boolean isMaster) {
-        boolean resolved = !unrunnable.contains(kind);
+    private static boolean logIfResolved(TaskVariant variant, Set<TaskVariant> unrunnable, boolean isMaster) {
+        boolean resolved = !unrunnable.contains(variant);
         if (resolved && isMaster) {
             log.info(
                     "Durable tasks '{}' {} are no longer blocked by a missing task implementation",
-                    kind.task(),
-                    kind.signature());
+                    variant.task(),
+                    variant.signature());
         }
         return resolved;
     }

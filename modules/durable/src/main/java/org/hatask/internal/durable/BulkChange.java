@@ -17,10 +17,10 @@ import org.hatask.spi.TaskStore;
  */
 final class BulkChange {
 
-    /** The page size is small, because a task must be loaded with its payloads before a change. */
+    /** The page size is small, because a task must be loaded with its arguments, result and checkpoint before a change. */
     private static final int PAGE_SIZE = 16;
 
-    /** How often the changes of one page are tried when other nodes change the same tasks concurrently. */
+    /** How many times the changes of one page are tried when other nodes change the same tasks concurrently. */
     private static final int MAX_TRIES = 5;
 
     private final TaskStore store;
@@ -41,20 +41,20 @@ final class BulkChange {
     /** Changes up to {@code atMost} tasks that have this name and one of these states. */
     TaskManager.BulkResult run(String task, Set<TaskState> states, int atMost) {
         int changedCount = 0;
-        TaskQuery.Position after = null;
+        TaskQuery.Position pageEnd = null;
         while (changedCount < atMost) {
             int size = Math.min(PAGE_SIZE, atMost - changedCount);
-            List<TaskRecord> page = store.list(new TaskQuery(task, states, after, size));
+            List<TaskRecord> page = store.list(new TaskQuery(task, states, pageEnd, size));
             changedCount += change(store.find(page.stream().map(TaskRecord::id).toList()), states);
             if (page.size() < size) {
                 return new TaskManager.BulkResult(changedCount, hasConflictsLeft);
             }
-            after = TaskQuery.Position.of(page.get(page.size() - 1));
+            pageEnd = TaskQuery.Position.of(page.get(page.size() - 1));
         }
         return new TaskManager.BulkResult(
                 changedCount,
                 hasConflictsLeft
-                        || !store.list(new TaskQuery(task, states, after, 1)).isEmpty());
+                        || !store.list(new TaskQuery(task, states, pageEnd, 1)).isEmpty());
     }
 
     private int change(List<TaskRecord> page, Set<TaskState> states) {

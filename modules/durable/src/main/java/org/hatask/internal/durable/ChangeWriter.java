@@ -27,11 +27,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch.
- * Changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the cause,
- * for example through a locked row.
+ * Changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the
+ * cause, for example through a locked row.
  *
  * <p>A write whose response was lost is repeated unchanged. The repetition counts as successful if the stored record equals the written
- * record. If another node has changed the record, the step is applied again to the stored record, provided that the claim still exists.
+ * record. If another node has changed the record, the change is applied again to the stored record, provided that the claim still
+ * exists.
  *
  * <p>Any thread may add a change. The writer's thread owns all other state.
  *
@@ -72,7 +73,7 @@ final class ChangeWriter implements AutoCloseable {
 
     private final Semaphore wakeUps = new Semaphore(0);
     private long successfulWrites;
-    private boolean singleIsNext;
+    private boolean retryIsNext;
 
     /** The delay before the next write; zero if the last write succeeded. */
     private long backoffMillis;
@@ -82,8 +83,10 @@ final class ChangeWriter implements AutoCloseable {
         private final ClaimedTask claimed;
         private final UnaryOperator<TaskRecord> step;
         private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
-        private @Nullable TaskRecord from;
-        private @Nullable TaskRecord to;
+        /** The record to which the step was last applied. The next field holds the result. */
+        private @Nullable TaskRecord stepInput;
+
+        private @Nullable TaskRecord stepOutput;
 
         /** The last failed write of this change. A change that has failed before is written alone, not in a batch. */
         private @Nullable FailedWrite failed;
@@ -96,14 +99,15 @@ final class ChangeWriter implements AutoCloseable {
         /** Applies the step once for each version of the record, so that a repeated write is identical to the first. */
         TaskRecord next() {
             TaskRecord before = claimed.record();
-            if (to == null || before != from) {
-                to = step.apply(before);
-                from = before;
+            if (stepOutput == null || before != stepInput) {
+                stepOutput = step.apply(before);
+                stepInput = before;
             }
-            return to;
+            return stepOutput;
         }
     }
 
+    /** Holds the count of successful batches at the time of a failure, and the {@code nanoTime} from which to retry. */
     private record FailedWrite(long successfulWrites, long retryNanos) {}
 
     ChangeWriter(TaskStore store, String name) {
@@ -184,6 +188,8 @@ final class ChangeWriter implements AutoCloseable {
         }
         long now = System.nanoTime();
         for (PendingChange change : batch) {
+            // If other writes succeeded between two failures of a change, the store works and this change is the
+            // cause.
             boolean suspect = change.failed != null && successfulWrites > change.failed.successfulWrites();
             change.failed = new FailedWrite(successfulWrites, now + (suspect ? SUSPECT_DELAY.toNanos() : 0));
         }
@@ -193,27 +199,28 @@ final class ChangeWriter implements AutoCloseable {
 
     /** Selects the oldest pending change of each task. Batches of new changes alternate with retries of a single failed change. */
     private List<PendingChange> nextBatch() {
-        Set<ClaimedTask> seen = new HashSet<>();
+        Set<ClaimedTask> seenTasks = new HashSet<>();
         List<PendingChange> batch = new ArrayList<>();
-        PendingChange single = null;
+        PendingChange nextRetry = null;
         long now = System.nanoTime();
+        // An open writer retries only a change that is due (delay below 1 ns). A closing writer ignores the delays.
         long shortestDelay = state.get() == WriterState.OPEN ? 1 : Long.MAX_VALUE;
         for (PendingChange change : pendingChanges) {
-            if (!seen.add(change.claimed)) {
+            if (!seenTasks.add(change.claimed)) {
                 continue;
             }
             if (change.failed == null && batch.size() < MAX_BATCH) {
                 batch.add(change);
             } else if (change.failed != null && change.failed.retryNanos() - now < shortestDelay) {
-                single = change;
+                nextRetry = change;
                 shortestDelay = change.failed.retryNanos() - now;
             }
         }
-        if (single != null && (singleIsNext || batch.isEmpty())) {
-            singleIsNext = false;
-            return List.of(single);
+        if (nextRetry != null && (retryIsNext || batch.isEmpty())) {
+            retryIsNext = false;
+            return List.of(nextRetry);
         }
-        singleIsNext = true;
+        retryIsNext = true;
         return batch;
     }
 

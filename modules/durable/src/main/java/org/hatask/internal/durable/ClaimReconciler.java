@@ -11,8 +11,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}, and repairs the differences. The comparison is
- * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no claim is
- * in progress. Stateless.
+ * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no
+ * claim is in progress. Stateless.
+ *
+ * <p>The store lists a task as LEASED if it is claimed but not started, and as RUNNING once its attempt is recorded.
  *
  * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
  */
@@ -26,7 +28,7 @@ record ClaimReconciler(
         if (worker == null) {
             return;
         }
-        // Read first, so that the records are at least as new.
+        // Read this list before the store, so that the stored records are at least as new as the list.
         List<ClaimedTask> unrecorded = claimedTasks.unrecordedTasks();
         List<TaskRecord> records = store.heldBy(worker);
         for (TaskRecord record : records) {
@@ -41,6 +43,7 @@ record ClaimReconciler(
         }
         Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
         for (ClaimedTask each : unrecorded) {
+            // A task that ran out of memory may have caused the loss of the lease, so its node death stays counted.
             if ((each.hasRunOutOfMemory() || excuse(each))
                     && !ids.contains(each.record().id())) {
                 claimedTasks.markReconciled(each);
@@ -49,7 +52,8 @@ record ClaimReconciler(
     }
 
     /**
-     * Reverts the node death that a supervisor counted for the task while this node was only paused or disconnected.
+     * Reverts the node death that a {@link TaskSupervisor} counted for the task while this node was only paused or disconnected. Too
+     * many such deaths would park the task.
      *
      * @return false if the record has changed meanwhile, so that the next round must try again
      */

@@ -8,7 +8,11 @@ import org.hatask.internal.dispatch.Rendezvous;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
-/** Staggers the claims of several nodes, for a store in which concurrent claims of one task conflict. */
+/**
+ * Staggers the claims of several nodes, for a store in which concurrent claims of one task conflict.
+ *
+ * <p>Without turns, all nodes would try to claim the same due task at the same moment, and all writes but one would fail.
+ */
 public final class ClaimTurns {
 
     /** The delay after which every node may claim a task that is due. */
@@ -23,13 +27,13 @@ public final class ClaimTurns {
      * @param task a task that {@linkplain ClaimRequest#matches matches} the request
      */
     public static Instant earliestClaimTime(ClaimRequest request, TaskRecord task) {
-        Set<String> others =
+        Set<String> otherNodes =
                 Objects.requireNonNull(request.tasks().get(task.task())).others();
         long hash = Rendezvous.hash(task.id());
-        long own = Rendezvous.score(hash, request.holder().nodeId());
-        long before = others.stream()
-                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.score(hash, node) > own)
+        long ownScore = Rendezvous.score(hash, request.holder().nodeId());
+        long earlierNodes = otherNodes.stream()
+                .filter(node -> !node.equals(task.lastNode()) && Rendezvous.score(hash, node) > ownScore)
                 .count();
-        return task.dueAt().plus(MAX_DELAY.multipliedBy(before).dividedBy(Math.max(1, others.size())));
+        return task.dueAt().plus(MAX_DELAY.multipliedBy(earlierNodes).dividedBy(Math.max(1, otherNodes.size())));
     }
 }

@@ -8,7 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
- * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only a {@link ChangeWriter} replaces the record.
+ * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only a {@link ChangeWriter} replaces the
+ * record.
+ *
+ * <p>A claim reserves a durable task in the store for this node. The <em>final change</em> is the write that ends the claim, by storing
+ * an outcome or by releasing the task.
  */
 final class ClaimedTask {
 
@@ -52,7 +56,7 @@ final class ClaimedTask {
     private boolean writingProgress;
     private long nextProgressNanos;
 
-    /** @param worker the registration under which this node has claimed the task */
+    /** @param worker the id of the {@link WorkerLease} under which this node has claimed the task */
     ClaimedTask(String worker, TaskDefinition task, TaskRecord record, long claimedNanos) {
         this.worker = worker;
         this.task = task;
@@ -119,8 +123,10 @@ final class ClaimedTask {
 
     /** Returns whether this claim has executed the last attempt of the record. */
     boolean isAttemptOf(TaskRecord other) {
-        Attempt own = attempt;
-        return own != null && own.taskId().equals(TaskRuns.runId(other)) && own.number() == TaskRuns.runAttempt(other);
+        Attempt ownAttempt = attempt;
+        return ownAttempt != null
+                && ownAttempt.taskId().equals(TaskRuns.runId(other))
+                && ownAttempt.number() == TaskRuns.runAttempt(other);
     }
 
     void markOutOfMemory() {

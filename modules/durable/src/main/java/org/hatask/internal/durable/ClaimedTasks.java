@@ -17,11 +17,14 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a {@link ClaimedTask}
- * happens here, under this object's monitor, so the slots always agree with the states.
+ * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a
+ * {@link ClaimedTask} happens here, under this object's monitor, so the slots always agree with the states.
  *
- * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has two
- * entries.
+ * <p>A slot is the capacity to execute one durable task. The <em>final change</em> is the write that ends a claim, by storing an
+ * outcome or by releasing the task.
+ *
+ * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has
+ * two entries.
  */
 final class ClaimedTasks {
 
@@ -40,7 +43,7 @@ final class ClaimedTasks {
     private final Set<ClaimedTask> unrecordedTasks = new LinkedHashSet<>();
 
     private Map<String, Integer> freedSlots = new HashMap<>();
-    private CompletableFuture<Void> empty = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> whenEmpty = CompletableFuture.completedFuture(null);
     private boolean closed;
 
     /** @param concurrency how many slots one task name gets while no other name has any */
@@ -54,7 +57,7 @@ final class ClaimedTasks {
     /** Tracks a new claim. Returns false after {@link #close}; the task is then FINISHING, and the caller must release the task. */
     synchronized boolean add(ClaimedTask claimed) {
         if (tasks.isEmpty()) {
-            empty = new CompletableFuture<>();
+            whenEmpty = new CompletableFuture<>();
         }
         tasks.add(claimed);
         if (closed) {
@@ -68,16 +71,16 @@ final class ClaimedTasks {
         if (finishingCapacity() <= 0) {
             return null;
         }
-        Set<String> full = new HashSet<>();
+        Set<String> namesWithoutSlot = new HashSet<>();
         for (ClaimedTask claimed : tasks) {
             String name = claimed.task().name();
-            if (claimed.state() == ClaimState.WAITING && !full.contains(name)) {
+            if (claimed.state() == ClaimState.WAITING && !namesWithoutSlot.contains(name)) {
                 if (startableCount(name) > 0) {
                     claimed.moveTo(ClaimState.STARTING);
                     slots.forceAcquire(name);
                     return claimed;
                 }
-                full.add(name);
+                namesWithoutSlot.add(name);
             }
         }
         return null;
@@ -95,7 +98,7 @@ final class ClaimedTasks {
         return !closed;
     }
 
-    /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the last change. */
+    /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the final change. */
     synchronized void finish(ClaimedTask claimed) {
         boolean hadSlot = claimed.state().hasSlot();
         claimed.moveTo(ClaimState.FINISHING);
@@ -122,7 +125,7 @@ final class ClaimedTasks {
             unrecordedTasks.add(claimed);
         }
         if (tasks.isEmpty()) {
-            empty.complete(null);
+            whenEmpty.complete(null);
         }
     }
 
@@ -134,7 +137,7 @@ final class ClaimedTasks {
 
     /** Returns a future that completes when no task is tracked. */
     synchronized Future<Void> emptyFuture() {
-        return empty;
+        return whenEmpty;
     }
 
     synchronized List<ClaimedTask> all() {
@@ -174,21 +177,21 @@ final class ClaimedTasks {
 
     /** Returns for each name how many slots became free since the last call, and resets these counts. */
     synchronized Map<String, Integer> resetFreedSlots() {
-        Map<String, Integer> since = freedSlots;
+        Map<String, Integer> freedByName = freedSlots;
         freedSlots = new HashMap<>();
-        return since;
+        return freedByName;
     }
 
     /** Returns for how many more tasks of this name there is both a slot and a thread. */
     private int startableCount(String name) {
         int free = slots.available(name);
         // One scheduled run may always start, even if long durable tasks hold all slots.
-        boolean extra = free <= 0
+        boolean hasExtraSlot = free <= 0
                 && isScheduled.test(name)
                 && tasks.stream()
                         .noneMatch(claimed ->
                                 claimed.state().hasSlot() && claimed.task().hasStorableSchedule());
-        return Math.min(extra ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
+        return Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
     }
 
     /** Counts the tasks in this state that have this name, or any name if {@code name} is null. */

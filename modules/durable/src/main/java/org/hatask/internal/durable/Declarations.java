@@ -16,13 +16,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which versions of the application declare a {@code @Scheduled} method, and which of their nodes are alive. The declarations are
- * stored with the schedule, so that all nodes agree on the newest version.
+ * Records which versions of the application declare a {@code @Scheduled} method, and which of their nodes are alive. The declarations
+ * are stored with the schedule, so that all nodes agree on the newest version.
+ *
+ * <p>During a rolling update, versions with different timings or task names run side by side. A <em>declaration</em> is the form that
+ * the method has in one version. {@link DeclaredSchedules} maintains the declarations.
  *
  * @param all the declarations in the order of their first appearance
- * @param movedTo the task name under which the schedule is now stored; null if this record is the schedule
- * @param moves a number that increases with every move of the schedule to another name. If two records refer to each other, the record with
- *     the higher number holds the state of the schedule
+ * @param movedTo the task name under which the schedule is now stored; null if the task record that holds these declarations is the
+ *     schedule itself
+ * @param moves a number that increases with every move of the schedule to another name. If two task records refer to each other, the
+ *     one with the higher number holds the state of the schedule
  */
 public record Declarations(List<Declaration> all, @Nullable String movedTo, long moves) {
 
@@ -90,8 +94,10 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     }
 
     /** Adds the nodes of a declaration. An unknown declaration becomes the last one. */
-    Declarations withDeclaration(Declaration own, Instant now) {
-        if (all.stream().anyMatch(known -> known.matches(own) && known.nodes().containsAll(own.nodes()))) {
+    Declarations withDeclaration(Declaration ownDeclaration, Instant now) {
+        if (all.stream()
+                .anyMatch(
+                        known -> known.matches(ownDeclaration) && known.nodes().containsAll(ownDeclaration.nodes()))) {
             return this;
         }
         List<Declaration> retained = new ArrayList<>();
@@ -100,13 +106,14 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
             Instant ended = known.endedAt();
             if (ended == null || ended.plus(RETENTION).isAfter(now) && all.size() - i <= MAX_RETAINED) {
                 retained.add(
-                        known.matches(own)
-                                ? known.withNodes(Stream.concat(known.nodes().stream(), own.nodes().stream()), now)
+                        known.matches(ownDeclaration)
+                                ? known.withNodes(
+                                        Stream.concat(known.nodes().stream(), ownDeclaration.nodes().stream()), now)
                                 : known);
             }
         }
-        if (retained.stream().noneMatch(own::matches)) {
-            retained.add(own);
+        if (retained.stream().noneMatch(ownDeclaration::matches)) {
+            retained.add(ownDeclaration);
         }
         return new Declarations(retained, movedTo, moves);
     }

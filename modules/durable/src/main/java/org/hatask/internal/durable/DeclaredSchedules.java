@@ -25,14 +25,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reconciles the stored schedules of {@code @Scheduled} methods with the live nodes. In every round a node adds itself to the
- * {@link Declarations} of its schedules and removes the nodes that have no registered worker. Only the nodes of the newest declaration
- * write their settings, so versions do not overwrite each other. A round in which nothing has changed makes two reads and no write.
+ * {@link Declarations} of its schedules and removes the nodes that are no longer live. Only the nodes of the newest declaration write
+ * their settings, so versions do not overwrite each other. A round in which nothing has changed makes two reads and no write.
  *
- * <p>A schedule that no live node declares becomes {@linkplain Transitions#makeDormant dormant}. A dormant schedule does not run, but keeps
- * its state in case such a node starts again.
+ * <p>The aim is that each method has one schedule in the cluster, with the settings of the newest application version. A node counts as
+ * live while it is registered in the task store through its {@link WorkerLease}.
  *
- * <p>A renamed task has one record for each name. One record is the schedule. The other records are dormant references to that record. See
- * ADR 0024.
+ * <p>A schedule that no live node declares becomes {@linkplain Transitions#makeDormant dormant}. A dormant schedule does not run, but
+ * keeps its state in case such a node starts again.
+ *
+ * <p>A renamed task has one record for each name. One record is the schedule. The other records are dormant references to that record.
+ * See ADR 0024.
  *
  * <p>One thread runs the rounds and owns the fields.
  */
@@ -53,7 +56,7 @@ final class DeclaredSchedules {
     private final List<TaskDefinition> declaredTasks;
 
     /** The ids of the records that a round reads, by task name. */
-    private final Map<String, String> ids = new HashMap<>();
+    private final Map<String, String> idsByName = new HashMap<>();
 
     /** The records of the current round, by task name. */
     private final Map<String, TaskRecord> records = new HashMap<>();
@@ -85,29 +88,29 @@ final class DeclaredSchedules {
 
     /** Includes the schedules of these task names in later rounds, so that they become dormant when no node declares them. */
     void track(Set<String> names) {
-        names.stream().filter(name -> !ids.containsKey(name)).forEach(this::read);
+        names.stream().filter(name -> !idsByName.containsKey(name)).forEach(this::read);
     }
 
     /** Runs one round. */
     void reconcile() {
         records.clear();
-        if (ids.isEmpty() && declaredTasks.isEmpty()) {
+        if (idsByName.isEmpty() && declaredTasks.isEmpty()) {
             reconciled = true;
             return;
         }
-        store.summaries(ids.values()).stream()
+        store.summaries(idsByName.values()).stream()
                 .filter(record -> record.recurrence() != null)
                 .forEach(record -> records.put(record.task(), record));
-        ids.keySet().retainAll(records.keySet());
+        idsByName.keySet().retainAll(records.keySet());
         liveIncarnations = readLiveIncarnations(store);
         if (!liveIncarnations.contains(cluster.view().self().incarnation())) {
             return; // The other nodes would remove this node again until its worker is registered.
         }
         TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
-        Set<String> own = new HashSet<>();
-        declaredTasks.forEach(task -> steps.run(() -> own.add(reconcile(task))));
+        Set<String> ownNames = new HashSet<>();
+        declaredTasks.forEach(task -> steps.run(() -> ownNames.add(reconcile(task))));
         for (TaskRecord record : List.copyOf(records.values())) {
-            if (!own.contains(record.task())) {
+            if (!ownNames.contains(record.task())) {
                 steps.run(() -> retire(record));
             }
         }
@@ -143,30 +146,32 @@ final class DeclaredSchedules {
                 create(task, name, schedule.task());
             }
         }
-        String best = declarations(schedule).bestName(schedule.task());
-        if (!best.equals(schedule.task()) && task.names().contains(best)) {
-            move(task, schedule, best);
+        String preferredName = declarations(schedule).bestName(schedule.task());
+        if (!preferredName.equals(schedule.task()) && task.names().contains(preferredName)) {
+            move(task, schedule, preferredName);
         }
         return schedule.task();
     }
 
+    /** Adds the declaration of this node to the schedule, and applies its settings if that declaration is the newest. */
     private TaskRecord declare(TaskDefinition task, TaskRecord record, Set<String> liveNodes) {
         Recurrence stored = Recurrence.ofNullable(record);
         if (stored == null || stored.declarations().movedTo() != null) {
             return record;
         }
         Instant now = store.now();
-        Declaration own = declaration(task);
+        Declaration ownDeclaration = declaration(task);
         Declarations declarations =
-                stored.declarations().withDeclaration(own, now).retainNodes(liveNodes, now);
+                stored.declarations().withDeclaration(ownDeclaration, now).retainNodes(liveNodes, now);
         Recurrence recurrence = stored.with(declarations);
         if (record.hasDormantSignature() && hasExpired(stored, now)) {
             recurrence = recurrence.restartAt(now);
         }
         TaskRecord joined = Transitions.reactivate(Transitions.withRecurrence(record, recurrence), now);
-        TaskRecord changed = declarations.newest().filter(own::matches).isPresent()
-                ? Schedules.applySettings(task, joined, task.timings(), recurrence.arguments(), now)
-                : joined;
+        TaskRecord changed =
+                declarations.newest().filter(ownDeclaration::matches).isPresent()
+                        ? Schedules.applySettings(task, joined, task.timings(), recurrence.arguments(), now)
+                        : joined;
         return changed.dueAt().equals(record.dueAt()) ? changed : schedules.delayAfterLostRun(changed);
     }
 
@@ -210,7 +215,8 @@ final class DeclaredSchedules {
         TaskRecord stored = store.submit(List.of(movedTo == null ? wanted : Transitions.makeDormant(wanted)))
                 .get(0);
         return cache(update(stored, (record, liveNodes) -> {
-            // The key may belong to a schedule that was removed, or to a reference whose target does not exist.
+            // The idempotency key may belong to a schedule that was removed, or to a reference whose target does not
+            // exist.
             boolean unused = record.recurrence() == null
                     || known != null
                             && known.hasDormantSignature()
@@ -218,8 +224,8 @@ final class DeclaredSchedules {
             if (!unused) {
                 return record;
             }
-            TaskRecord again = Transitions.withRecurrence(record, initial);
-            return movedTo == null ? Transitions.reactivate(again, now) : Transitions.makeDormant(again);
+            TaskRecord reusedRecord = Transitions.withRecurrence(record, initial);
+            return movedTo == null ? Transitions.reactivate(reusedRecord, now) : Transitions.makeDormant(reusedRecord);
         }));
     }
 
@@ -248,6 +254,8 @@ final class DeclaredSchedules {
         if (store.paused().contains(schedule.task())) {
             store.pause(name);
         }
+        // Of two records that refer to each other, the one with the higher number holds the state, so this number
+        // must exceed that of the target.
         long moves = Math.max(store.now().toEpochMilli(), declarations(target).moves() + 1);
         update(schedule, (record, liveNodes) -> {
             Declarations declarations = declarations(record);
@@ -340,7 +348,7 @@ final class DeclaredSchedules {
 
     private TaskRecord cache(TaskRecord record) {
         if (record.recurrence() != null) {
-            ids.put(record.task(), record.id());
+            idsByName.put(record.task(), record.id());
             records.put(record.task(), record);
         }
         return record;

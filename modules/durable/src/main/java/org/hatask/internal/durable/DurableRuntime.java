@@ -18,6 +18,9 @@ import org.hatask.spi.TaskStore;
 /**
  * Wires the components that exist while the {@link TaskManager} runs, and owns their scheduler threads. Each component guards its own
  * state.
+ *
+ * <p>The {@link TaskWorker} executes durable tasks, and the {@link TaskSupervisor} recovers those of lost nodes. The other components
+ * maintain the schedules, await results and monitor the task store.
  */
 final class DurableRuntime {
 
@@ -42,35 +45,41 @@ final class DurableRuntime {
     private final LongRunDetector longRuns;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
-    DurableRuntime(TaskManager manager, TaskManager.DurableDependencies parts, WorkerSettings settings) {
+    DurableRuntime(TaskManager manager, TaskManager.DurableDependencies dependencies, WorkerSettings settings) {
         TaskStore store = manager.store();
-        TaskStore reserved = store instanceof ReservedConnections access ? access.reserved() : store;
-        TaskRegistry registry = parts.registry().get();
-        ClusterState cluster = parts.cluster();
-        results = new ResultPoller(store, parts.callbacks(), System::nanoTime);
+        TaskStore reservedStore = store instanceof ReservedConnections access ? access.reserved() : store;
+        TaskRegistry registry = dependencies.registry().get();
+        ClusterState cluster = dependencies.cluster();
+        results = new ResultPoller(store, dependencies.callbacks(), System::nanoTime);
         schedules = new Schedules(
                 store,
                 registry,
                 cluster,
-                parts.codec(),
+                dependencies.codec(),
                 manager::nextId,
                 settings.lease(),
                 manager::change,
-                parts.events()::accept);
+                dependencies.events()::accept);
         Consumer<TaskRecord> onWritten = task -> {
             results.notifyWaiters(task);
             manager.resolveEarlierRuns(task);
         };
         worker = new TaskWorker(
-                reserved, storeMonitor, settings, parts, schedules::replacementStep, System::nanoTime, onWritten);
-        supervisor =
-                new TaskSupervisor(reserved, worker.lease(), System::nanoTime, parts.events()::accept, worker::wake);
-        backlog = new BacklogMonitor(store, cluster, parts.mastership());
+                reservedStore,
+                storeMonitor,
+                settings,
+                dependencies,
+                schedules::replacementStep,
+                System::nanoTime,
+                onWritten);
+        supervisor = new TaskSupervisor(
+                reservedStore, worker.lease(), System::nanoTime, dependencies.events()::accept, worker::wake);
+        backlog = new BacklogMonitor(store, cluster, dependencies.mastership());
         declaredSchedules =
-                new DeclaredSchedules(store, registry, cluster, schedules, manager::change, parts.schedules());
+                new DeclaredSchedules(store, registry, cluster, schedules, manager::change, dependencies.schedules());
         longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
-        parents =
-                new WaitingParents(store, parts, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
+        parents = new WaitingParents(
+                store, dependencies, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.

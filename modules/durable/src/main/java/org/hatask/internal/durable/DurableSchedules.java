@@ -42,17 +42,17 @@ public final class DurableSchedules implements HaSchedules {
     }
 
     /** Writes immediately if no transaction is open. Otherwise returns the expected result, and writes after the commit. */
-    private <T> T write(String change, Function<Schedules, T> expected, Function<Schedules, T> write) {
+    private <T> T write(String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
         try {
             Schedules schedules = manager.schedules();
             if (!Transaction.isOpen()) {
                 return write.apply(schedules);
             }
-            T result = expected.apply(schedules);
-            Transaction.writeAfterCommit(change, () -> write.apply(schedules), reason -> {});
+            T result = expectedResult.apply(schedules);
+            Transaction.writeAfterCommit(description, () -> write.apply(schedules), reason -> {});
             return result;
         } catch (RuntimeException e) {
-            Transaction.logIfSwallowed(change, e);
+            Transaction.logIfSwallowed(description, e);
             throw e;
         }
     }

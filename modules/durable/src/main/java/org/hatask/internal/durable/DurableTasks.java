@@ -43,7 +43,11 @@ import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link HaTasks} and the calls of durable task methods. Submits durable tasks, and reads their states and results. Stateless.
+ * Implements {@link HaTasks} and the calls of durable task methods. Submits durable tasks, and reads their states and results.
+ * Stateless.
+ *
+ * <p>A durable task is a call that is kept in the task store until a node has executed it. This class is the side of the caller;
+ * {@link TaskWorker} executes the tasks.
  */
 public final class DurableTasks implements HaTasks, DurableCalls {
 
@@ -84,6 +88,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
         PreparedSubmission submission = new PreparedSubmission(task, serializeArguments(task, arguments));
         if (scheduledTime != null) {
+            // All nodes derive the same idempotency key from the scheduled time, so the store keeps one task per
+            // time.
             submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
         }
         if (!task.async()) {
@@ -309,7 +315,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             Consumer<RuntimeException> notStored) {
         List<String> ids =
                 submissions.stream().map(submission -> manager.nextId()).toList();
-        String change = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
+        String changeDescription = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
                 .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
                 .collect(Collectors.joining(
                         ", ",
@@ -329,13 +335,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                 records.forEach(record -> requireFit(store, record));
                 List<TaskRecord> expected =
                         records.stream().map(this::expectedRecord).toList();
-                Transaction.writeAfterCommit(change, () -> onStored.accept(store.submit(records)), notStored);
+                Transaction.writeAfterCommit(
+                        changeDescription, () -> onStored.accept(store.submit(records)), notStored);
                 return expected;
             }
             List<TaskRecord> storedRecords = store.submit(records);
             Transaction.onCompletion(completion -> {
                 if (completion == Transaction.Completion.ROLLED_BACK) {
-                    notStored.accept(Transaction.rollbackException(change));
+                    notStored.accept(Transaction.rollbackException(changeDescription));
                 } else {
                     // An unknown outcome is handled like a commit, because the rows exist if and only if the
                     // transaction committed.
@@ -344,7 +351,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             });
             return storedRecords;
         } catch (RuntimeException e) {
-            Transaction.logIfSwallowed(change, e);
+            Transaction.logIfSwallowed(changeDescription, e);
             throw e;
         }
     }

@@ -15,11 +15,11 @@ import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a later
- * success or an operator clears the failure.
+ * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a
+ * later success or an operator clears the failure.
  *
- * <p>The cache also holds the failures of scheduled runs that have no record, because Spring's scheduler starts these runs. The monitor
- * lets one thread refresh at a time; any thread may read.
+ * <p>The cache also holds the failures of scheduled runs that have no record in the task store. If the nodes do not share the store,
+ * Spring's scheduler starts these runs. This object's lock lets one thread refresh at a time; any thread may read.
  */
 final class FailureCache {
 
@@ -27,7 +27,7 @@ final class FailureCache {
     private volatile List<TaskFailures> storedFailures = List.of();
 
     /** The message of the newest failure of each name, so that its record is read only once. */
-    private Map<FailedRun, String> errors = Map.of();
+    private Map<FailedRun, String> errorsByRun = Map.of();
 
     List<TaskFailures> failures() {
         return Stream.concat(storedFailures.stream(), failuresWithoutRecord.values().stream())
@@ -39,14 +39,14 @@ final class FailureCache {
                 .sorted(FailedRun.OLDEST)
                 .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
         List<TaskFailures> found = new ArrayList<>();
-        Map<FailedRun, String> current = new HashMap<>();
+        Map<FailedRun, String> newErrors = new HashMap<>();
         byTask.forEach((task, runs) -> {
             FailedRun newest = runs.get(runs.size() - 1);
-            String error = Objects.requireNonNullElseGet(errors.get(newest), () -> readError(store, newest));
-            current.put(newest, error);
+            String error = Objects.requireNonNullElseGet(errorsByRun.get(newest), () -> readError(store, newest));
+            newErrors.put(newest, error);
             found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error));
         });
-        errors = current;
+        errorsByRun = newErrors;
         storedFailures = List.copyOf(found);
     }
 

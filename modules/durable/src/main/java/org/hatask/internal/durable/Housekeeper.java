@@ -14,8 +14,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Marks expired tasks as FAILED, deletes tasks whose retention has passed, and lets the store do its own maintenance. A round runs one
- * limited batch of each job. If a job has work left, the next round starts immediately, so the job keeps up with a high throughput without
- * blocking the other jobs. Every node has a housekeeper, and one thread runs its rounds.
+ * limited batch of each job. If a job has work left, the next round starts immediately, so the job keeps up with a high throughput
+ * without blocking the other jobs. Every node has a housekeeper, and one thread runs its rounds.
+ *
+ * <p>A task expires if it has not started within its time to live. The retention is the time for which finished tasks are kept.
  */
 final class Housekeeper {
 
@@ -84,19 +86,19 @@ final class Housekeeper {
                 .map(task -> Transitions.markExpired(task, store.now()))
                 .toList();
         List<Boolean> replaced = TaskSupervisor.replace(store, expired);
-        int failed = 0;
+        int failedCount = 0;
         for (int i = 0; i < expired.size(); i++) {
-            if (replaced.get(i) && ++failed <= LOGGED_PER_ROUND) {
+            if (replaced.get(i) && ++failedCount <= LOGGED_PER_ROUND) {
                 FailureLog.logIfFailed(outdated.get(i), expired.get(i), null);
             }
         }
-        if (failed > LOGGED_PER_ROUND) {
+        if (failedCount > LOGGED_PER_ROUND) {
             log.error(
                     "{} more durable tasks are FAILED because their time to live has expired. "
                             + "/actuator/ha/durable?state=failed lists them",
-                    failed - LOGGED_PER_ROUND);
+                    failedCount - LOGGED_PER_ROUND);
         }
-        return failed > 0;
+        return failedCount > 0;
     }
 
     private final class MaintenanceJob {

@@ -68,11 +68,12 @@ public final class LongRunDetector {
     void check(String nodeId) {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
-        Map<String, List<TaskRecord>> finished = new HashMap<>();
+        Map<String, List<TaskRecord>> historyByName = new HashMap<>();
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
-                boolean young = TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
-                Duration expected = threshold(task, young ? List.of() : history(run, finished));
+                boolean isBelowMinimum =
+                        TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
+                Duration expected = threshold(task, isBelowMinimum ? List.of() : history(run, historyByName));
                 runs.add(new LongRun(
                         run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
             });
@@ -119,13 +120,15 @@ public final class LongRunDetector {
         }
         List<Duration> durations = new ArrayList<>();
         for (TaskRecord record : history) {
-            boolean continues = false;
+            boolean followsUnfinishedAttempt = false;
             for (TaskAttempt attempt : record.attempts()) {
                 // An attempt that continued from a checkpoint does not show how long a whole run takes.
-                if (!continues && attempt.end() == TaskAttempt.End.SUCCEEDED && attempt.endedAt() != null) {
+                if (!followsUnfinishedAttempt
+                        && attempt.end() == TaskAttempt.End.SUCCEEDED
+                        && attempt.endedAt() != null) {
                     durations.add(Duration.between(attempt.startedAt(), attempt.endedAt()));
                 }
-                continues = attempt.end() != TaskAttempt.End.SUCCEEDED;
+                followsUnfinishedAttempt = attempt.end() != TaskAttempt.End.SUCCEEDED;
             }
         }
         if (durations.isEmpty()) {

@@ -32,9 +32,9 @@ public final class MemoryTaskStore implements TaskStore {
     private final PayloadLimit limit;
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final TaskIndex index = new TaskIndex();
-    private final Map<String, String> idByKey = new HashMap<>();
-    private final Map<String, Instant> leaseEnds = new HashMap<>();
-    private final Set<String> paused = new TreeSet<>();
+    private final Map<String, String> idByIdempotencyKey = new HashMap<>();
+    private final Map<String, Instant> leaseEndsByWorker = new HashMap<>();
+    private final Set<String> pausedNames = new TreeSet<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     /**
@@ -75,7 +75,7 @@ public final class MemoryTaskStore implements TaskStore {
 
     private TaskRecord insertIfAbsent(TaskRecord task) {
         if (task.key() != null) {
-            String existingId = idByKey.putIfAbsent(keyOf(task.task(), task.key()), task.id());
+            String existingId = idByIdempotencyKey.putIfAbsent(keyOf(task.task(), task.key()), task.id());
             if (existingId != null) {
                 return Objects.requireNonNull(tasks.get(existingId));
             }
@@ -97,7 +97,7 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized Optional<TaskRecord> find(String task, String key) {
-        return Optional.ofNullable(idByKey.get(keyOf(task, key))).map(tasks::get);
+        return Optional.ofNullable(idByIdempotencyKey.get(keyOf(task, key))).map(tasks::get);
     }
 
     @Override
@@ -124,30 +124,30 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized void register(String worker, Duration lease) {
-        leaseEnds.put(worker, now().plus(lease));
+        leaseEndsByWorker.put(worker, now().plus(lease));
     }
 
     @Override
     public synchronized boolean renew(String worker, Duration lease) {
-        return leaseEnds.computeIfPresent(worker, (id, end) -> now().plus(lease)) != null;
+        return leaseEndsByWorker.computeIfPresent(worker, (id, end) -> now().plus(lease)) != null;
     }
 
     @Override
     public synchronized void release(String worker) {
-        leaseEnds.remove(worker);
+        leaseEndsByWorker.remove(worker);
     }
 
     @Override
     public synchronized void expire(Instant latest) {
         Instant now = now();
         if (!now.isAfter(latest)) {
-            leaseEnds.values().removeIf(end -> !end.isAfter(now));
+            leaseEndsByWorker.values().removeIf(end -> !end.isAfter(now));
         }
     }
 
     @Override
     public synchronized Set<String> workers() {
-        return Set.copyOf(leaseEnds.keySet());
+        return Set.copyOf(leaseEndsByWorker.keySet());
     }
 
     @Override
@@ -162,7 +162,7 @@ public final class MemoryTaskStore implements TaskStore {
     public synchronized List<TaskRecord> abandoned(int atMost) {
         return index.held()
                 .filter(task -> task.lease() != null
-                        && !leaseEnds.containsKey(task.lease().worker()))
+                        && !leaseEndsByWorker.containsKey(task.lease().worker()))
                 .limit(atMost)
                 .toList();
     }
@@ -174,13 +174,13 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized List<TaskRecord> claim(ClaimRequest request) {
-        if (!leaseEnds.containsKey(request.holder().worker())) {
+        if (!leaseEndsByWorker.containsKey(request.holder().worker())) {
             return List.of();
         }
         Instant now = now();
 
         List<TaskRecord> claimed = new ArrayList<>();
-        for (TaskRecord task : index.claimable(request, paused, now)) {
+        for (TaskRecord task : index.claimable(request, pausedNames, now)) {
             TaskRecord changed = request.claim(task, now);
             replace(changed);
             claimed.add(changed.withVersion(changed.version() + 1));
@@ -195,20 +195,20 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized void pause(String task) {
-        paused.add(task);
+        pausedNames.add(task);
     }
 
     @Override
     public void resume(String task) {
         synchronized (this) {
-            paused.remove(task);
+            pausedNames.remove(task);
         }
         listeners.forEach(Runnable::run);
     }
 
     @Override
     public synchronized Set<String> paused() {
-        return new TreeSet<>(paused);
+        return new TreeSet<>(pausedNames);
     }
 
     @Override
@@ -238,15 +238,15 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized int prune(Instant endedBefore, int atMost) {
-        List<TaskRecord> old = index.finishedBefore(endedBefore, atMost);
-        for (TaskRecord task : old) {
+        List<TaskRecord> prunedTasks = index.finishedBefore(endedBefore, atMost);
+        for (TaskRecord task : prunedTasks) {
             tasks.remove(task.id());
             index.remove(task);
             if (task.key() != null) {
-                idByKey.remove(keyOf(task.task(), task.key()));
+                idByIdempotencyKey.remove(keyOf(task.task(), task.key()));
             }
         }
-        return old.size();
+        return prunedTasks.size();
     }
 
     @Override

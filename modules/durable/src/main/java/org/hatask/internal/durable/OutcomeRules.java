@@ -23,14 +23,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps the outcome of an attempt to the change of the task's record. Thread-safe.
  *
- * <p>Such a change is called a <em>step</em>: a function that derives the next record from the current record.
+ * <p>The rules decide whether the task succeeds, fails, runs again or is parked until an operator retries it. A <em>lost</em> attempt
+ * is one whose node may have died. Such attempts count towards the poison limit, {@link TaskSupervisor#DEATHS_TO_PARK}.
+ *
+ * <p>A change of a record is called a <em>step</em>: a function that derives the next record from the current record.
  */
 final class OutcomeRules {
 
     /** The minimum delay before a task is due again after the busy executor of this node has refused the task. */
     private static final Duration MIN_DELAY_AFTER_REFUSAL = Duration.ofMillis(200);
 
-    /** The delay after a fence rejection, which gives the former master time to detect its demotion. */
+    /**
+     * The delay after the fence in the database has rejected a write of an outdated epoch. The delay gives the former master time to
+     * detect its demotion.
+     */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
     private static final String FENCED_MESSAGE =
@@ -91,6 +97,8 @@ final class OutcomeRules {
                     ? Transitions.markInterrupted(record, store.now(), toSentence(unknown.reason()))
                     : Transitions.markOutcomeUnknown(record, store.now(), toSentence(unknown.reason()));
         }
+        // The remaining outcome is Cancelled. Without a cancellation request, the engine itself has stopped the
+        // attempt.
         return record -> record.cancelRequested()
                 ? Transitions.markCancelled(record, store.now())
                 : Transitions.markInterrupted(

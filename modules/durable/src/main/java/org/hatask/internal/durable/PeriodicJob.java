@@ -27,7 +27,9 @@ final class PeriodicJob {
     private final AtomicBoolean runRequested = new AtomicBoolean();
     private volatile boolean failureLogged;
 
-    /** The monitor's count of responses when the action first failed because the store was unavailable; else {@link #NOT_FAILING}. */
+    /**
+     * The count of successful lease renewals when the action first failed because the store was unavailable; else {@link #NOT_FAILING}.
+     */
     private volatile int responsesAtFirstFailure = NOT_FAILING;
 
     /**
@@ -70,6 +72,8 @@ final class PeriodicJob {
                 log.info("The background job '{}' for durable tasks has recovered", purpose);
             }
         } catch (StoreUnavailableException e) {
+            // The failure may be the first sign of an outage, so it is logged only after lease renewals have
+            // succeeded.
             int responses = storeMonitor.responses();
             if (storeMonitor.outage() != null) {
                 responsesAtFirstFailure = NOT_FAILING;

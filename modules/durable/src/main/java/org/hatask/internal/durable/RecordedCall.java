@@ -3,8 +3,8 @@ package org.hatask.internal.durable;
 import org.hatask.spi.TaskRecord;
 
 /**
- * The stored form of a call. If the call has a caller context, the first line is {@code #} followed by the context. The serialized
- * arguments follow.
+ * The stored form of a call of a durable task. If the call has a caller context, the first line is {@code #} followed by the context.
+ * The serialized arguments follow.
  *
  * @param context the propagated context of the caller as one line; empty if there is none
  * @param arguments the serialized arguments, which never start with {@code #}

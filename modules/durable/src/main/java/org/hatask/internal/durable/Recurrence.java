@@ -22,16 +22,21 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
- * The part of a record that makes a task a schedule. After a run, the record waits for the next planned time. The outcome of a run and the
- * next time are stored in one write, so a node that dies cannot lose the schedule. Only one node can claim the record, so runs do not
- * overlap. The component names are keys of the stored JSON.
+ * The part of a {@link TaskRecord} that makes a task a schedule. After a run, the record waits for the next planned time. The outcome
+ * of a run and the next time are stored in one write, so a node that dies cannot lose the schedule. Only one node can claim the record,
+ * so runs do not overlap. The component names are keys of the stored JSON.
+ *
+ * <p>A <em>timing</em> is a cron expression, a fixed rate or a fixed delay. The <em>rule</em> is the stored JSON of a recurrence
+ * without its arguments. A failure is <em>unresolved</em> until an operator dismisses it, or a run for the same or a later time
+ * succeeds.
  *
  * @param timings the effective timings; the schedule is due at the times of each timing
  * @param zone the time zone for cron expressions that have none
  * @param misfire the policy for planned times at which no node could start a run
  * @param arguments the serialized arguments of each run
  * @param next the planned time for which the task waits, runs or is retried
- * @param manual the scheduled time of an additional run that an operator started; null otherwise. Such a run does not change {@code next}
+ * @param manual the scheduled time of an additional run that an operator started; null otherwise. Such a run does not change
+ *     {@code next}
  * @param declared the timings of the application while an operator overrides them; null otherwise
  * @param former the previous timings, kept until the first run of the new timings; null otherwise
  * @param totals the counts of the runs so far
@@ -217,10 +222,11 @@ public record Recurrence(
      * @param ran false if the run was skipped
      */
     Recurrence withRunCounted(Instant startedAt, boolean ran, boolean failed) {
-        int due = isManualRun() || next.isAfter(startedAt)
+        int dueTimes = isManualRun() || next.isAfter(startedAt)
                 ? 0
                 : misfire == Misfire.RUN_ALL ? 1 : countPassedTimes(startedAt);
-        int missed = ran && next.plus(MISFIRE_THRESHOLD).isAfter(startedAt) ? Math.max(0, due - 1) : due;
+        // A run that started in time serves one of the due times. All other due times count as missed.
+        int missed = ran && next.plus(MISFIRE_THRESHOLD).isAfter(startedAt) ? Math.max(0, dueTimes - 1) : dueTimes;
         HaSchedule.Totals counted = new HaSchedule.Totals(
                 totals.runs() + (ran ? 1 : 0),
                 totals.failed() + (ran && failed ? 1 : 0),
@@ -237,9 +243,9 @@ public record Recurrence(
     /** Counts the planned times that have passed, including {@code next}. */
     int countPassedTimes(Instant now) {
         // Each step evaluates all timings, and a cron expression that rarely matches is slow.
-        int evaluated =
+        int timingCount =
                 Math.max(timings.size(), former == null ? 0 : former.timings().size());
-        int limit = evaluated > 1 ? MAX_COUNTED_TIMES / (5 * evaluated) : MAX_COUNTED_TIMES;
+        int limit = timingCount > 1 ? MAX_COUNTED_TIMES / (5 * timingCount) : MAX_COUNTED_TIMES;
         int passed = 0;
         for (Recurrence remaining = this; !remaining.next.isAfter(now) && passed < limit; passed++) {
             // A fixed delay counts from the end of a run, so only one time can pass.
@@ -281,17 +287,17 @@ public record Recurrence(
 
     /** Applies an operator's override. A cron expression without a zone gets the zone that the application declares. */
     Recurrence withOverride(Timing timing, Instant now, boolean inRun) {
-        List<Timing> own = declared == null ? timings : declared;
+        List<Timing> applicationTimings = declared == null ? timings : declared;
         String cron = timing.cron();
         Timing zoned = cron == null || timing.zone() != null
                 ? timing
-                : own.stream()
+                : applicationTimings.stream()
                         .map(Timing::zone)
                         .filter(Objects::nonNull)
                         .findFirst()
                         .map(ownZone -> Timing.cron(cron, ownZone))
                         .orElse(timing);
-        return withoutReplacedTimes(now).changeTimings(List.of(zoned), now, inRun, own);
+        return withoutReplacedTimes(now).changeTimings(List.of(zoned), now, inRun, applicationTimings);
     }
 
     /** Removes an operator's override. */
@@ -301,7 +307,7 @@ public record Recurrence(
 
     /**
      * Drops the times of the former timings that passed during an override, because the operator chose to skip them. Times that passed
-     * during a canary deployment are kept.
+     * while another application version had replaced the timings are kept.
      */
     private Recurrence withoutReplacedTimes(Instant now) {
         boolean skipped = declared != null
@@ -320,6 +326,7 @@ public record Recurrence(
         // Comparing times is not enough. This node only estimates the store's clock, so a run may appear to start
         // early.
         boolean keepsNext = inRun && !isManualRun() || !next.isAfter(now);
+        // A change back to the former timings continues where those timings stopped.
         if (former != null && former.timings().equals(wanted) && (former.hasTimesLeft() || !keepsNext)) {
             return with(wanted, former.next(), nowDeclared, null);
         }

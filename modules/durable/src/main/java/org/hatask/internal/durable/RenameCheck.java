@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns at the start of a node if one of its new tasks resembles a task that exists only on other nodes or in the store. Such a task was
- * probably renamed without {@code formerNames}. Used by one thread.
+ * Warns at the start of a node if one of its new tasks resembles a task that exists only on other nodes or in the store. Such a task
+ * was probably renamed without {@code @HaTask(formerNames)}, so this node would not run the tasks that are stored under the old name.
+ * Used by one thread.
  */
 final class RenameCheck {
 
@@ -45,8 +46,9 @@ final class RenameCheck {
         }
         Map<String, Integer> signatures = new TreeMap<>();
         waiting.stream()
-                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
-                .forEach(kind -> signatures.put(kind.task(), kind.signature().hashCode()));
+                .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
+                .forEach(variant ->
+                        signatures.put(variant.task(), variant.signature().hashCode()));
         members.stream().map(Node::tasks).filter(Objects::nonNull).forEach(signatures::putAll);
         signatures.forEach((name, signature) -> {
             if (registry.find(name).isEmpty() && !reportedNames.contains(name)) {
@@ -79,19 +81,19 @@ final class RenameCheck {
                 });
     }
 
-    /** Returns 0 for an unrelated task. Equal times or signatures count more than the same bean or method. */
+    /** Returns 0 for an unrelated task. Equal timings or signatures count more than the same bean or method. */
     private static int similarity(TaskDefinition task, String oldName, int signature, @Nullable Recurrence schedule) {
         if (schedule != null ? !task.hasStorableSchedule() : !task.isDurable()) {
             return 0;
         }
-        boolean same = schedule != null
+        boolean hasSameDefinition = schedule != null
                 ? task.timings().equals(Objects.requireNonNullElse(schedule.declared(), schedule.timings()))
                 : task.signature().hashCode() == signature;
         int dot = task.name().lastIndexOf('.');
-        boolean related = dot > 0
+        boolean hasRelatedName = dot > 0
                 && (oldName.startsWith(task.name().substring(0, dot + 1))
                         || oldName.endsWith(task.name().substring(dot)));
-        return (same ? 2 : 0) + (related ? 1 : 0);
+        return (hasSameDefinition ? 2 : 0) + (hasRelatedName ? 1 : 0);
     }
 
     /**
@@ -107,11 +109,11 @@ final class RenameCheck {
             return false;
         }
         // Without an old node, only the store can show that both tasks have existed side by side.
-        Instant since = oldNodes.stream()
+        Instant oldNameSince = oldNodes.stream()
                 .map(node -> schedule != null ? schedule.submittedAt() : node.startedAt())
                 .min(Comparator.naturalOrder())
                 .orElse(Objects.requireNonNull(firstCheckTime));
-        return task.names().stream().noneMatch(name -> wasStoredBefore(name, since));
+        return task.names().stream().noneMatch(name -> wasStoredBefore(name, oldNameSince));
     }
 
     private static boolean hasTask(Node node, String task) {

@@ -12,9 +12,11 @@ import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs operator requests to the task store one at a time, on the threads of their callers. Equal requests that wait at the same time share
- * one result. A request never shares the result of a request that has already started, so the result includes all earlier changes.
- * Thread-safe.
+ * Runs operator requests to the task store one at a time, on the threads of their callers. This limits the load that the endpoint, the
+ * console and the metrics put on the store.
+ *
+ * <p>Callers that wait with equal requests share one execution. A caller never joins an execution that has already started, so its
+ * result includes every change that was stored before the call. Thread-safe.
  */
 public final class RequestQueue {
 
@@ -42,9 +44,9 @@ public final class RequestQueue {
             throw rejection(CAPACITY + " requests are already waiting", null);
         }
         try {
-            CompletableFuture<T> own = new CompletableFuture<>();
-            CompletableFuture<T> shared = (CompletableFuture<T>) waitingRequests.putIfAbsent(key, own);
-            return shared == null ? runInTurn(key, request, own) : shared.join();
+            CompletableFuture<T> resultFuture = new CompletableFuture<>();
+            CompletableFuture<T> earlierFuture = (CompletableFuture<T>) waitingRequests.putIfAbsent(key, resultFuture);
+            return earlierFuture == null ? runInTurn(key, request, resultFuture) : earlierFuture.join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
@@ -52,23 +54,23 @@ public final class RequestQueue {
         }
     }
 
-    private <T> T runInTurn(Object key, Supplier<T> request, CompletableFuture<T> shared) {
+    private <T> T runInTurn(Object key, Supplier<T> request, CompletableFuture<T> resultFuture) {
         try {
-            awaitTurn(key);
+            awaitTurnAndStopSharing(key);
             try {
                 T result = request.get();
-                shared.complete(result);
+                resultFuture.complete(result);
                 return result;
             } finally {
                 turn.release();
             }
         } catch (RuntimeException | Error e) {
-            shared.completeExceptionally(e);
+            resultFuture.completeExceptionally(e);
             throw e;
         }
     }
 
-    private void awaitTurn(Object key) {
+    private void awaitTurnAndStopSharing(Object key) {
         try {
             if (!turn.tryAcquire(MAX_WAIT.toSeconds(), TimeUnit.SECONDS)) {
                 throw rejection("earlier requests did not finish within " + MAX_WAIT.toSeconds() + "s", null);
@@ -77,6 +79,7 @@ public final class RequestQueue {
             Thread.currentThread().interrupt();
             throw rejection("the thread was interrupted", e);
         } finally {
+            // From here on, an equal request gets an execution of its own.
             waitingRequests.remove(key);
         }
     }

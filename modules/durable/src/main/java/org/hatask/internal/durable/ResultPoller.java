@@ -36,13 +36,13 @@ final class ResultPoller {
 
     private static final int SUMMARY_BATCH_SIZE = 500;
 
-    /** How many finished tasks are loaded together, with their payloads. */
+    /** How many finished tasks are loaded together, with their arguments and results. */
     private static final int LOAD_BATCH_SIZE = 16;
 
     private final TaskStore store;
     private final Executor callbacks;
     private final LongSupplier nanoTime;
-    private final Map<String, List<ResultWait>> waits = new ConcurrentHashMap<>();
+    private final Map<String, List<ResultWait>> waitsByTaskId = new ConcurrentHashMap<>();
     private long nextSlowPollNanos;
     private volatile boolean closed;
 
@@ -57,18 +57,21 @@ final class ResultPoller {
         this.nextSlowPollNanos = nanoTime.getAsLong();
     }
 
-    /** Returns a future that completes when the task reaches a final state or is PARKED. The future fails if the store has no such task. */
+    /**
+     * Returns a future that completes when the task reaches a final state or is PARKED, which only an operator can end. The future
+     * fails if the store has no such task.
+     */
     CompletableFuture<TaskRecord> register(String taskId) {
         CompletableFuture<TaskRecord> future = new CompletableFuture<>();
         ResultWait wait = new ResultWait(future, nanoTime.getAsLong(), new AtomicBoolean());
-        waits.compute(taskId, (id, known) -> {
-            List<ResultWait> all = known == null ? new CopyOnWriteArrayList<>() : known;
-            all.add(wait);
-            return all;
+        waitsByTaskId.compute(taskId, (id, known) -> {
+            List<ResultWait> taskWaits = known == null ? new CopyOnWriteArrayList<>() : known;
+            taskWaits.add(wait);
+            return taskWaits;
         });
-        future.whenComplete((record, error) -> waits.computeIfPresent(taskId, (id, all) -> {
-            all.remove(wait);
-            return all.isEmpty() ? null : all;
+        future.whenComplete((record, error) -> waitsByTaskId.computeIfPresent(taskId, (id, taskWaits) -> {
+            taskWaits.remove(wait);
+            return taskWaits.isEmpty() ? null : taskWaits;
         }));
         if (closed) {
             future.completeExceptionally(stoppedException());
@@ -79,7 +82,8 @@ final class ResultPoller {
     /** Completes the futures of this task if the task has finished. */
     void notifyWaiters(TaskRecord record) {
         if (hasFinished(record)) {
-            waits.getOrDefault(record.id(), List.of())
+            waitsByTaskId
+                    .getOrDefault(record.id(), List.of())
                     .forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
         }
     }
@@ -102,17 +106,17 @@ final class ResultPoller {
 
     /** Reads the states of the awaited tasks, and completes the futures of those that have finished. */
     void poll() {
-        if (waits.isEmpty()) {
+        if (waitsByTaskId.isEmpty()) {
             return;
         }
         long now = nanoTime.getAsLong();
-        boolean all = now - nextSlowPollNanos >= 0;
-        if (all) {
+        boolean includesOldWaits = now - nextSlowPollNanos >= 0;
+        if (includesOldWaits) {
             nextSlowPollNanos = now + SLOW_POLL_INTERVAL.toNanos();
         }
-        List<String> ids = waits.entrySet().stream()
+        List<String> ids = waitsByTaskId.entrySet().stream()
                 .filter(entry -> entry.getValue().stream()
-                        .anyMatch(wait -> !wait.notified().get() && (all || isRecent(wait, now))))
+                        .anyMatch(wait -> !wait.notified().get() && (includesOldWaits || isRecent(wait, now))))
                 .map(Map.Entry::getKey)
                 .toList();
         for (int from = 0; from < ids.size(); from += SUMMARY_BATCH_SIZE) {
@@ -144,12 +148,12 @@ final class ResultPoller {
                 notifyWaiters(task);
             }
             // The summary existed, so a missing record was deleted or is unreadable. Waiting longer would not help.
-            missing.forEach(id -> waits.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
+            missing.forEach(id -> waitsByTaskId.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
         }
     }
 
     private void failUnknown(String id, long now) {
-        for (ResultWait wait : waits.getOrDefault(id, List.of())) {
+        for (ResultWait wait : waitsByTaskId.getOrDefault(id, List.of())) {
             if (now - wait.sinceNanos() >= UNKNOWN_TASK_TIMEOUT.toNanos()) {
                 fail(wait, id);
             }
@@ -168,7 +172,7 @@ final class ResultPoller {
     void close() {
         closed = true;
         List<ResultWait> remaining = new ArrayList<>();
-        waits.values().forEach(remaining::addAll);
+        waitsByTaskId.values().forEach(remaining::addAll);
         remaining.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
     }
 

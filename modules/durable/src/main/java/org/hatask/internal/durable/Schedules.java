@@ -35,9 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}. The first node that claims a
- * due schedule executes the run. {@link DeclaredSchedules} stores the schedules of {@code @Scheduled} methods. Thread-safe; all state is in
- * the store.
+ * Reads and changes the schedules of the cluster. Each schedule is one durable task with a {@link Recurrence}. The first node that
+ * claims a due schedule executes the run. {@link DeclaredSchedules} stores the schedules of {@code @Scheduled} methods. Thread-safe;
+ * all state is in the store.
+ *
+ * <p>A schedule is identified by its task name and an id, which is empty for a {@code @Scheduled} method. A schedule that no live node
+ * declares is <em>dormant</em> and does not run. When a task is renamed, its schedule <em>moves</em> to the record of the new name, and
+ * the old record remains as a <em>reference</em> to the new one.
  */
 public final class Schedules {
 
@@ -53,7 +57,7 @@ public final class Schedules {
     private final TaskRegistry registry;
     private final ClusterState cluster;
     private final ArgumentCodec codec;
-    private final Supplier<String> ids;
+    private final Supplier<String> idGenerator;
     private final Duration lease;
     private final TaskUpdater updater;
     private final Consumer<ScheduleMissedEvent> onMissed;
@@ -67,7 +71,7 @@ public final class Schedules {
     }
 
     /**
-     * @param ids supplies new task ids
+     * @param idGenerator supplies new task ids
      * @param lease how long a node that is considered lost may still continue its run
      * @param onMissed receives an event for each run that no node could start in time
      */
@@ -76,7 +80,7 @@ public final class Schedules {
             TaskRegistry registry,
             ClusterState cluster,
             ArgumentCodec codec,
-            Supplier<String> ids,
+            Supplier<String> idGenerator,
             Duration lease,
             TaskUpdater updater,
             Consumer<ScheduleMissedEvent> onMissed) {
@@ -84,7 +88,7 @@ public final class Schedules {
         this.registry = registry;
         this.cluster = cluster;
         this.codec = codec;
-        this.ids = ids;
+        this.idGenerator = idGenerator;
         this.lease = lease;
         this.updater = updater;
         this.onMissed = onMissed;
@@ -101,7 +105,8 @@ public final class Schedules {
     TaskRecord record(TaskDefinition task, String name, String key, Recurrence recurrence, Instant now) {
         String nodeId = cluster.view().self().id();
         int maxAttempts = task.retry().maxAttempts();
-        return Transitions.newSchedule(ids.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts);
+        return Transitions.newSchedule(
+                idGenerator.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts);
     }
 
     /** Applies the settings of the task to a stored schedule. */
@@ -160,6 +165,7 @@ public final class Schedules {
         return target;
     }
 
+    /** Returns whether the source already refers to the target, but the target has not received the state of the schedule yet. */
     private static boolean isMoving(TaskRecord source, TaskRecord target) {
         return target.task().equals(declarations(source).movedTo())
                 && declarations(target).movedTo() != null
@@ -181,6 +187,8 @@ public final class Schedules {
                     record, store.now(), "The recurrence is corrupt. Delete the record from the task store.");
         }
         if (schedule == null) {
+            // A task with a schedule's idempotency key but without a recurrence is a schedule that was removed after
+            // the claim.
             boolean wasRemoved =
                     KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
             return wasRemoved ? record -> Transitions.skipRun(record, store.now()) : null;
@@ -225,14 +233,16 @@ public final class Schedules {
      */
     private static Instant startableSince(TaskRecord run, Instant planned) {
         Instant startable = planned;
-        boolean continues = false;
+        boolean followsInterruptedAttempt = false;
         for (TaskAttempt attempt : run.attempts()) {
             Instant end = attempt.endedAt();
-            if (continues && end != null && attempt.startedAt().isAfter(startable.plus(Recurrence.MISFIRE_THRESHOLD))) {
+            if (followsInterruptedAttempt
+                    && end != null
+                    && attempt.startedAt().isAfter(startable.plus(Recurrence.MISFIRE_THRESHOLD))) {
                 // No node was there to continue the interrupted run, so none could start this run either.
                 return startable;
             }
-            continues = attempt.wasInterruptedOrLost();
+            followsInterruptedAttempt = attempt.wasInterruptedOrLost();
             if (end != null && end.isAfter(planned)) {
                 if (attempt.end() == TaskAttempt.End.LOST) {
                     return planned;
@@ -352,13 +362,13 @@ public final class Schedules {
             }
             return Transitions.triggerRun(record, time != null ? time : now, now);
         });
-        TaskRecord busy = started.isEmpty() ? record(task, id).orElse(null) : null;
-        if (busy != null) {
-            String state = busy.state().isHeld()
+        TaskRecord busySchedule = started.isEmpty() ? record(task, id).orElse(null) : null;
+        if (busySchedule != null) {
+            String state = busySchedule.state().isHeld()
                     ? "is in progress"
                     : isPaused(task, store.paused()) ? "waits until the task is resumed" : "waits to start";
             throw new IllegalStateException(
-                    "The run for " + TaskRuns.scheduledTime(busy).orElseThrow() + " " + state
+                    "The run for " + TaskRuns.scheduledTime(busySchedule).orElseThrow() + " " + state
                             + ", and runs do not overlap. Try again when that run has finished.");
         }
         return started;
@@ -412,9 +422,10 @@ public final class Schedules {
         if (!id.isEmpty()) {
             return findStored(task, id).stream().findFirst();
         }
-        TaskDefinition own = registry.find(task).orElse(null);
+        TaskDefinition localTask = registry.find(task).orElse(null);
         return registry.names(task).stream()
-                .flatMap(name -> resolve(own, name, any -> store.find(any, KEY).orElse(null)).stream())
+                .flatMap(name ->
+                        resolve(localTask, name, any -> store.find(any, KEY).orElse(null)).stream())
                 .filter(Schedules::isActive)
                 .findFirst();
     }

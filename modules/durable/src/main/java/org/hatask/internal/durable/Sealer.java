@@ -18,9 +18,11 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Encrypts and authenticates stored values with the keys of the cluster. Thread-safe.
  *
- * <p>A sealed value consists of a random nonce of 12 bytes, the AES-256-GCM ciphertext and a tag of 16 bytes. The AES key is derived with
- * HMAC-SHA256 from the cluster's key, the scope and the storage location of the value. A value that is copied to another location therefore
- * cannot be decrypted, and no AES key comes near the limit of 2^32 random nonces (NIST SP 800-38D, 8.3).
+ * <p>The task stores use this class so that a person with access to the store can neither read nor forge the encrypted values.
+ *
+ * <p>A sealed value consists of a random nonce of 12 bytes, the AES-256-GCM ciphertext and a tag of 16 bytes. The AES key is derived
+ * with HMAC-SHA256 from the cluster's key, the scope and the storage location of the value. A value that is copied to another location
+ * therefore cannot be decrypted, and no AES key comes near the limit of 2^32 random nonces (NIST SP 800-38D, 8.3).
  */
 public final class Sealer {
 
@@ -28,7 +30,7 @@ public final class Sealer {
     private static final int TAG_BYTES = 16;
 
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, byte[]> keys = new LinkedHashMap<>();
+    private final Map<String, byte[]> derivedKeysById = new LinkedHashMap<>();
     private final List<String> keyIds;
 
     /**
@@ -40,9 +42,9 @@ public final class Sealer {
     public Sealer(List<byte[]> clusterKeys, String scope) {
         for (byte[] clusterKey : clusterKeys) {
             byte[] key = derive(clusterKey, "ha-task durable tasks " + scope);
-            keys.put(HexFormat.of().formatHex(derive(key, "key id"), 0, 8), key);
+            derivedKeysById.put(HexFormat.of().formatHex(derive(key, "key id"), 0, 8), key);
         }
-        keyIds = List.copyOf(keys.keySet());
+        keyIds = List.copyOf(derivedKeysById.keySet());
     }
 
     /** Returns an id of 16 hexadecimal digits for each key, starting with the key that encrypts. An id does not reveal its key. */
@@ -80,7 +82,7 @@ public final class Sealer {
     }
 
     private Cipher cipher(int mode, String keyId, String location, byte[] nonce) throws GeneralSecurityException {
-        byte[] key = keys.get(keyId);
+        byte[] key = derivedKeysById.get(keyId);
         if (key == null) {
             throw new IllegalStateException("The key id is not one of " + keyIds);
         }

@@ -6,6 +6,8 @@ import org.hatask.internal.text.OneLine;
 /**
  * The unresolved failures of one task name.
  *
+ * <p>A failure is unresolved until a later success or an operator clears it.
+ *
  * @param task the name of the task
  * @param count how many tasks and schedules of this name have an unresolved failure; {@value #CAP} means "at least this many"
  * @param since the time of the oldest failure

@@ -42,7 +42,8 @@ final class TaskIndex {
 
     private record StateKey(String task, TaskState state, boolean schedules) {}
 
-    // A position serves as the key of every view: a time and an id.
+    // The key of every view is a Position: a time and a task id. The name of the view says which time is used.
+    // "Held" tasks are those that a node has claimed.
     private final Map<QueueKey, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
     private final Map<StateKey, NavigableMap<Position, TaskRecord>> groupsBySubmission = new HashMap<>();
     private final NavigableMap<Position, TaskRecord> heldByDueTime = new TreeMap<>(BY_TIME);
@@ -133,8 +134,8 @@ final class TaskIndex {
             NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new QueueKey(name, wanted.signature()));
             if (queue != null && !paused.contains(name)) {
                 NavigableMap<Position, TaskRecord> due = before(queue, now.plusMillis(1));
-                List<TaskRecord> some = first(due.values(), claimable, request.atMost());
-                (some.isEmpty() ? first(due.descendingMap().values(), claimable, request.atMost()) : some)
+                List<TaskRecord> oldestTasks = first(due.values(), claimable, request.atMost());
+                (oldestTasks.isEmpty() ? first(due.descendingMap().values(), claimable, request.atMost()) : oldestTasks)
                         .forEach(task -> found.put(new Position(task.dueAt(), task.id()), task));
             }
         });
@@ -144,6 +145,7 @@ final class TaskIndex {
     TaskCounts counts(Instant now) {
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
         groupsBySubmission.forEach((group, tasks) -> {
+            // A schedule is PENDING between its runs, and is not counted then.
             if (!tasks.isEmpty() && !(group.schedules() && group.state() == TaskState.PENDING)) {
                 byTask.computeIfAbsent(group.task(), any -> new EnumMap<>(TaskState.class))
                         .merge(group.state(), (long) tasks.size(), Long::sum);

@@ -57,7 +57,7 @@ public final class TaskJson {
         }
     }
 
-    /** Validates a recurrence when its record is read, so that a store can quarantine the record. */
+    /** Validates a recurrence when its record is read, so that a store can mark the record as corrupt and skip it. */
     private static final class ToStoredRecurrence extends StdConverter<Recurrence, StoredRecurrence> {
         @Override
         public StoredRecurrence convert(Recurrence recurrence) {
@@ -110,7 +110,10 @@ public final class TaskJson {
         return toJson(json);
     }
 
-    /** Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. */
+    /**
+     * Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. For a list of tasks, a store reads
+     * only the first characters of a large value.
+     */
     public static String recurrenceWithoutArguments(String prefix) {
         return cutAt(prefix, ",\"arguments\":\"", ",\"arguments\":\"\"}");
     }

@@ -33,18 +33,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The entry point to durable tasks on this node, for the application and for operators. If the node has durable tasks, the manager starts
- * the {@link DurableRuntime} just before the node joins the cluster. Thread-safe.
+ * The entry point to durable tasks on this node, for the application and for operators. A durable task is a call that is kept in the
+ * {@link TaskStore} until a node has executed it. If the node has durable tasks, the manager starts the {@link DurableRuntime} just
+ * before the node joins the cluster. Thread-safe.
  *
- * <p>During a shutdown, the drain of the executor decides which tasks may still be claimed, and when running tasks are interrupted.
- * {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
+ * <p>During a shutdown, the {@link TaskExecutor} drains: it lets running tasks finish. The executor decides which tasks may still be
+ * claimed, and when running tasks are interrupted. {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
  */
 public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
 
-    /** How often a change is tried when other nodes change the same task. */
+    /** How many times a change is tried when other nodes change the same task. */
     private static final int MAX_TRIES = 20;
 
-    private final Supplier<TaskStore> stores;
+    private final Supplier<TaskStore> storeSupplier;
     private final Supplier<WorkerSettings> workerSettings;
     private final DurableDependencies dependencies;
     private final AtomicLong lastId = new AtomicLong();
@@ -73,12 +74,14 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     /**
      * Creates a manager that is not running yet.
      *
-     * @param stores returns the same store every time; not called while there is no durable task
+     * @param storeSupplier returns the same store every time; not called while there is no durable task
      * @param workerSettings called at the start, and only if there is a durable task
      */
     public TaskManager(
-            Supplier<TaskStore> stores, Supplier<WorkerSettings> workerSettings, DurableDependencies dependencies) {
-        this.stores = stores;
+            Supplier<TaskStore> storeSupplier,
+            Supplier<WorkerSettings> workerSettings,
+            DurableDependencies dependencies) {
+        this.storeSupplier = storeSupplier;
         this.workerSettings = workerSettings;
         this.dependencies = dependencies;
     }
@@ -129,7 +132,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
                 .orElse(true);
     }
 
-    /** Records the shutdown in the running attempts. Claiming continues, because a running task may still need a durable child. */
+    /**
+     * Records the shutdown in the running attempts. Claiming continues, because a running task may still submit another durable task
+     * and wait for it.
+     */
     @Override
     public void stop() {
         runtime.ifPresent(current -> current.worker.runner().recordShutdown());
@@ -169,7 +175,7 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     }
 
     TaskStore store() {
-        return stores.get();
+        return storeSupplier.get();
     }
 
     /** Returns an id for a new task that is never repeated in the cluster. */
@@ -341,9 +347,10 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
         int changed = 0;
         boolean more = false;
         for (String name : namesOf(task)) {
-            BulkResult some = new BulkChange(store(), step, this::onChanged).run(name, states, atMost - changed);
-            changed += some.changed();
-            more |= some.more();
+            BulkResult resultForName =
+                    new BulkChange(store(), step, this::onChanged).run(name, states, atMost - changed);
+            changed += resultForName.changed();
+            more |= resultForName.more();
         }
         return new BulkResult(changed, more);
     }
@@ -415,8 +422,8 @@ public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervi
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
         store().waiting().stream()
-                .filter(kind -> !TaskRuns.isDormantSignature(kind.signature()))
-                .forEach(kind -> names.add(kind.task()));
+                .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
+                .forEach(variant -> names.add(variant.task()));
         registry().all().stream().filter(TaskDefinition::isStored).forEach(task -> names.add(task.name()));
         return names;
     }

@@ -19,8 +19,9 @@ import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 
 /**
- * Claims due tasks for the free slots of this node. The poller also prefetches as many tasks as finished during the previous claim, which
- * keeps the slots busy when tasks are faster than a claim. One thread claims; any thread may read and reset the volatile fields.
+ * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
+ * claims tasks for which no slot is free yet, as many as finished during the previous claim. This keeps the slots busy when tasks are
+ * faster than a claim. One thread claims; any thread may read and reset the volatile fields.
  */
 final class TaskPoller {
 
@@ -75,35 +76,37 @@ final class TaskPoller {
         Map<String, ClaimRequest.Claimable> executable =
                 executableTasks(dependencies.cluster().view());
         // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
-        // The first claim therefore includes only the names with the most capacity.
-        boolean more = claim(worker, executable, true) | claim(worker, executable, false);
+        // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
+        boolean moreMayBeDue = claim(worker, executable, true) | claim(worker, executable, false);
         Map<String, Integer> freedSlots = claimedTasks.resetFreedSlots();
         freedSlots.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
-        prefetch = more ? freedSlots : Map.of();
-        return more;
+        prefetch = moreMayBeDue ? freedSlots : Map.of();
+        return moreMayBeDue;
     }
 
     private boolean claim(String worker, Map<String, ClaimRequest.Claimable> executable, boolean onlyLargest) {
-        Map<String, Integer> free = claimedTasks.capacity(executable.keySet());
-        Map<String, Integer> capacity = new HashMap<>(free);
-        prefetch.forEach((task, more) -> capacity.computeIfPresent(task, (same, slots) -> slots + more));
+        Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
+        Map<String, Integer> capacity = new HashMap<>(freeCapacity);
+        prefetch.forEach((task, extra) -> capacity.computeIfPresent(task, (name, slots) -> slots + extra));
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
             return false;
         }
-        int least = Collections.min(capacity.values());
-        int most = Collections.max(capacity.values());
-        if (onlyLargest && least == most) {
+        int minCapacity = Collections.min(capacity.values());
+        int maxCapacity = Collections.max(capacity.values());
+        // All names have the same capacity, so the second claim covers them.
+        if (onlyLargest && minCapacity == maxCapacity) {
             return false;
         }
-        capacity.values().removeIf(slots -> onlyLargest && slots < most);
-        int atMost = Math.min(onlyLargest ? most : least, Math.min(MAX_CLAIM_SIZE, claimedTasks.finishingCapacity()));
+        capacity.values().removeIf(slots -> onlyLargest && slots < maxCapacity);
+        int atMost = Math.min(
+                onlyLargest ? maxCapacity : minCapacity, Math.min(MAX_CLAIM_SIZE, claimedTasks.finishingCapacity()));
         if (atMost <= 0) {
             return false;
         }
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
         wanted.keySet().retainAll(capacity.keySet());
-        boolean prefetches = wanted.keySet().stream().anyMatch(task -> free.getOrDefault(task, 0) < atMost);
+        boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
         List<TaskRecord> records =
@@ -119,14 +122,14 @@ final class TaskPoller {
             return wanted;
         }
         Set<String> paused = store.paused();
-        Map<String, ClaimRequest.Claimable> all = new HashMap<>();
+        Map<String, ClaimRequest.Claimable> claimableByName = new HashMap<>();
         wanted.forEach((task, claimable) -> {
             List<String> names = registry.names(task);
             if (Collections.disjoint(names, paused)) {
-                names.forEach(name -> all.put(name, claimable));
+                names.forEach(name -> claimableByName.put(name, claimable));
             }
         });
-        return all;
+        return claimableByName;
     }
 
     /** Tracks a task that the store has assigned to this worker, and starts the task if a slot is free. */

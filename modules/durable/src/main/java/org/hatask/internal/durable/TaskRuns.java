@@ -11,7 +11,12 @@ import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the current run of a stored task. A schedule has one run for each planned time, and any other task has a single run. */
+/**
+ * Describes the current run of a stored task. A schedule has one run for each planned time, and any other task has a single run.
+ *
+ * <p>A run consists of one or more attempts. A schedule reuses one {@link TaskRecord} for all its runs, and {@code attemptsBefore}
+ * counts the attempts of the earlier runs.
+ */
 public final class TaskRuns {
 
     private static final char RUN_SEPARATOR = '@';

@@ -8,22 +8,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects outages of the task store, and logs their start and end. The monitor observes only the lease renewals, because renewals access
- * the store regularly. Another job may succeed without accessing the store. All methods are synchronized.
+ * Detects outages of the task store, and logs their start and end. The monitor observes only the renewals of the {@link WorkerLease},
+ * because renewals access the store regularly. Another job may succeed without accessing the store. All methods are synchronized.
  */
 final class TaskStoreMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStoreMonitor.class);
 
     /**
-     * The number of ticks without a response that starts an outage. Ticks are counted instead of time, so that a pause of this process is
-     * not mistaken for an outage.
+     * The number of {@linkplain #tick ticks} without a response that starts an outage. Ticks are counted instead of time, so that a
+     * pause of this process is not mistaken for an outage.
      */
     private static final int TICKS_UNTIL_OUTAGE = 12;
 
     private final Clock clock;
     private boolean requestPending;
-    private int ticks;
+    private int ticksSinceRequest;
     private int responses;
     private @Nullable TaskStoreOutage outage;
 
@@ -34,7 +34,7 @@ final class TaskStoreMonitor {
     /** Records that a lease renewal was sent. */
     synchronized void onRequestSent() {
         requestPending = true;
-        ticks = 0;
+        ticksSinceRequest = 0;
     }
 
     synchronized void onResponse() {
@@ -57,7 +57,7 @@ final class TaskStoreMonitor {
 
     /** Detects a renewal that hangs, because a request may block for many seconds before failing. Called four times a second. */
     synchronized void tick() {
-        if (requestPending && ++ticks == TICKS_UNTIL_OUTAGE) {
+        if (requestPending && ++ticksSinceRequest == TICKS_UNTIL_OUTAGE) {
             recordOutage("no response for 3s");
         }
     }

@@ -30,19 +30,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the version check of
- * the store rejects the second write.
+ * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the version check
+ * of the store rejects the second write.
  *
- * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a store
- * outage, no lease is expired until every node has had time to renew its lease.
+ * <p>Each node registers in the task store as a <em>worker</em> with a lease; see {@link WorkerLease}. The supervisor removes the
+ * registration of a lost node. It then releases the tasks of that worker that have not started, and records the running attempts as
+ * lost.
  *
- * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent collections.
+ * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a
+ * store outage, no lease is expired until every node has had time to renew its lease.
+ *
+ * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent
+ * collections.
  */
 final class TaskSupervisor implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
 
-    /** The poison limit: a task is parked after this many nodes have died while executing the task. */
+    /**
+     * The poison limit: a task is parked after this many nodes have died while executing the task. The task may be the cause, so it
+     * runs again only if an operator retries it.
+     */
     static final int DEATHS_TO_PARK = 2;
 
     private static final int BATCH_SIZE = 200;
@@ -151,6 +159,7 @@ final class TaskSupervisor implements ClusterListener {
     private void expireLeases() {
         Instant time = store.now();
         if (isClockStable(time) && lease.isStable()) {
+            // The store expires nothing if its clock has passed this time, which covers a jump after the check above.
             store.expire(time.plus(MAX_CLOCK_JUMP));
         }
     }
@@ -175,20 +184,21 @@ final class TaskSupervisor implements ClusterListener {
         }
         List<Integer> order =
                 new ArrayList<>(IntStream.range(0, tasks.size()).boxed().toList());
+        // A random order keeps the same failing rows from stopping every round.
         Collections.shuffle(order);
         Boolean[] replacedFlags = new Boolean[tasks.size()];
         Arrays.fill(replacedFlags, false);
-        boolean failed = false;
+        boolean previousWriteFailed = false;
         for (int i : order) {
             try {
                 replacedFlags[i] = store.replace(List.of(tasks.get(i))).get(0);
-                failed = false;
+                previousWriteFailed = false;
             } catch (RuntimeException e) {
                 log.warn("Durable task {} could not be updated; retrying later: {}", tasks.get(i), e.getMessage());
-                if (failed) {
+                if (previousWriteFailed) {
                     break;
                 }
-                failed = true;
+                previousWriteFailed = true;
             }
         }
         return List.of(replacedFlags);
@@ -221,15 +231,15 @@ final class TaskSupervisor implements ClusterListener {
         if (incarnations.isEmpty()) {
             return;
         }
-        Set<String> gone = Set.copyOf(incarnations);
+        Set<String> goneIncarnations = Set.copyOf(incarnations);
         for (String worker : store.workers()) {
-            if (gone.contains(WorkerLease.incarnationOf(worker))) {
+            if (goneIncarnations.contains(WorkerLease.incarnationOf(worker))) {
                 log.info("The node of worker {} {}; its durable tasks are reassigned", OneLine.of(worker), event);
                 store.release(worker);
             }
         }
         // A node that is alive after all registers as a new worker, which must keep its tasks.
-        incarnations.removeAll(gone);
+        incarnations.removeAll(goneIncarnations);
     }
 
     /** Recovers the tasks whose worker is no longer registered. Returns whether any task was changed. */
@@ -237,7 +247,7 @@ final class TaskSupervisor implements ClusterListener {
         // With default settings, a disconnected node interrupts its runs within this time after leaving the cluster.
         long stopNanos = lease.length().toNanos() * 2 / 5;
         possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= stopNanos);
-        boolean any = false;
+        boolean anyRecovered = false;
         // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
         Set<String> tried = new HashSet<>();
         long recovered;
@@ -245,12 +255,12 @@ final class TaskSupervisor implements ClusterListener {
             List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
                     .toList();
-            List<TaskRecord> decided =
+            List<TaskRecord> recoveredRecords =
                     abandoned.stream().map(task -> recover(task, store.now())).toList();
-            recovered = reportReassignments(abandoned, decided, replace(store, decided));
-            any |= recovered > 0;
+            recovered = reportReassignments(abandoned, recoveredRecords, replace(store, recoveredRecords));
+            anyRecovered |= recovered > 0;
         } while (recovered > 0);
-        return any;
+        return anyRecovered;
     }
 
     /** Returns whether the task is a scheduled run that would start again while its node may still be executing it. */

@@ -28,8 +28,10 @@ import org.slf4j.LoggerFactory;
  * {@link ClaimedTasks}, {@link AttemptRunner} executes them, and {@link ClaimReconciler} repairs differences between the store and the
  * claimed tasks.
  *
- * <p>The node may die at any point. A {@link TaskSupervisor} then releases the node's LEASED tasks. The method of a RUNNING task may have
- * been called, so the supervisor applies the task's {@code onNodeLoss} setting.
+ * <p>In this package, <em>worker</em> means any node that executes durable tasks, including the master.
+ *
+ * <p>The node may die at any point. A {@link TaskSupervisor} then releases the node's LEASED tasks, which are claimed but not started.
+ * The method of a RUNNING task may have been called, so the supervisor applies the task's {@code onNodeLoss} setting.
  */
 final class TaskWorker {
 
@@ -40,7 +42,9 @@ final class TaskWorker {
 
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(1);
 
-    /** A prefetched task that has not started after this time is released, because other nodes may be idle. */
+    /**
+     * A task that was claimed ahead of a free slot and has not started after this time is released, because other nodes may be idle.
+     */
     private static final Duration MAX_PREFETCH_WAIT = Duration.ofMillis(500);
 
     private final TaskStore store;
@@ -62,7 +66,7 @@ final class TaskWorker {
     /**
      * @param replacementStep called with the RUNNING record before the task's method; returns the change to write instead of calling
      *     the method, or null
-     * @param onWritten receives the record after the last change of a claim, on a writer's thread
+     * @param onWritten receives the record after the final change of a claim, on a writer's thread
      */
     TaskWorker(
             TaskStore store,
@@ -142,11 +146,11 @@ final class TaskWorker {
         storeMonitor.tick();
         stopTasksWithoutLease();
         long now = nanoTime.getAsLong();
-        List<ClaimedTask> late =
+        List<ClaimedTask> overdueTasks =
                 claimedTasks.finishWaiting(claimed -> claimed.age(now).compareTo(MAX_PREFETCH_WAIT) > 0);
-        if (!late.isEmpty()) {
+        if (!overdueTasks.isEmpty()) {
             poller.resetPrefetch();
-            late.forEach(runner::release);
+            overdueTasks.forEach(runner::release);
         }
         runner.startWaitingTasks(); // The executor does not report threads that direct calls have freed.
         runner.writeProgress();
@@ -162,9 +166,9 @@ final class TaskWorker {
         Duration timeToStop = TICK_INTERVAL.multipliedBy(4);
         for (ClaimedTask claimed : claimedTasks.all()) {
             // Estimate an upper bound of the store's time, because the store may be unreachable.
-            Instant latest = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
+            Instant latestStoreTime = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
             if (!lease.isHeldBy(claimed.worker())
-                    && TaskRuns.mayRunElsewhere(claimed.record(), latest.plus(timeToStop))) {
+                    && TaskRuns.mayRunElsewhere(claimed.record(), latestStoreTime.plus(timeToStop))) {
                 runner.cancel(claimed, "the worker lease of this node could not be renewed");
             }
         }
@@ -187,10 +191,10 @@ final class TaskWorker {
         return claimedTasks.capacity(List.of(task)).getOrDefault(task, 0) > 0;
     }
 
-    /** Interrupts the running tasks. The first call also waits until the last changes of all claimed tasks are written. */
+    /** Interrupts the running tasks. The first call also waits until the final changes of all claimed tasks are written. */
     void finish(Duration atMost) {
         drain();
-        long end = nanoTime.getAsLong() + atMost.toNanos();
+        long deadlineNanos = nanoTime.getAsLong() + atMost.toNanos();
         claimedTasks.all().forEach(claimed -> runner.cancel(claimed, "the node is stopping"));
         if (!finished.compareAndSet(false, true)) {
             return;
@@ -198,7 +202,7 @@ final class TaskWorker {
         try {
             // Wait for a claim in progress, so that its tasks are tracked too.
             pollerThread.submit(() -> {}).get(atMost.toNanos(), TimeUnit.NANOSECONDS);
-            claimedTasks.emptyFuture().get(end - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
+            claimedTasks.emptyFuture().get(deadlineNanos - nanoTime.getAsLong(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

@@ -9,8 +9,11 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.util.ClassUtils;
 
 /**
- * Ties writes to the application's transaction on the calling thread. This class works without spring-tx, which is optional. The
- * parts that need spring-tx are in {@link TransactionScope}.
+ * Ties writes to the application's transaction on the calling thread. This class works without spring-tx, which is optional. The parts
+ * that need spring-tx are in {@link TransactionScope}.
+ *
+ * <p>A task that is submitted in a transaction must run only if that transaction commits. A task store that cannot join the transaction
+ * is therefore written after the commit.
  */
 public final class Transaction {
 
@@ -63,8 +66,9 @@ public final class Transaction {
                         write.run();
                     } catch (RuntimeException e) {
                         log.error(
-                                "Could not store {} after its transaction committed. The write is not retried; the "
-                                        + "application must repeat the call when the cause is fixed.",
+                                "Could not store {} after its transaction committed. The application's own changes are "
+                                        + "committed, but this change of the task store may be lost and is not retried. When the "
+                                        + "cause is fixed, repeat only this submission or schedule change, not the transaction.",
                                 change,
                                 e);
                         notWritten.accept(e);

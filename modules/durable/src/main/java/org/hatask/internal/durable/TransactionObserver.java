@@ -14,6 +14,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Starts a {@link TransactionScope} for every transaction of a transaction manager. The scope cannot be created on demand, because the
  * first submission may come from an after-commit callback, where Spring does not reveal that the commit has happened. Thread-safe.
+ *
+ * <p>The scope records whether the transaction has committed, so that no task is written on the connection of a completed transaction.
  */
 final class TransactionObserver implements TransactionExecutionListener {
 
@@ -51,9 +53,9 @@ final class TransactionObserver implements TransactionExecutionListener {
         Set<Object> enclosing = boundBefore.get();
         boundBefore.remove();
         if (failure == null && enclosing != null && transaction.isNewTransaction()) {
-            Set<Object> own = boundResources();
-            own.removeAll(enclosing);
-            TransactionScope.begin(own);
+            Set<Object> ownResources = boundResources();
+            ownResources.removeAll(enclosing);
+            TransactionScope.begin(ownResources);
         }
     }
 

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * Defines the state machine of a durable task. Each method returns a new record with the version of the given record, so that
  * {@link TaskStore#replace} accepts the new record only if the task has not changed meanwhile. The two transitions that a store makes
  * itself are {@link TaskRecord#leasedTo} and {@link TaskRecord#started}.
+ *
+ * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim makes it LEASED, and the start of an attempt makes it
+ * RUNNING. SUCCEEDED, FAILED and CANCELLED are final. A PARKED task waits for an operator. The <em>worker</em> is the node that has
+ * claimed the task, and a <em>supervisor</em> is the {@link TaskSupervisor} of any node.
  */
 public final class Transitions {
 
@@ -117,11 +121,12 @@ public final class Transitions {
      */
     public static TaskRecord markLost(TaskRecord task, Instant now, String reason, int deathsToPark) {
         requireState(task, TaskState.RUNNING);
-        boolean counts = !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
+        boolean countsAsDeath =
+                !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
         return edit(task, draft -> {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
-            draft.nodeDeaths = task.nodeDeaths() + (counts ? 1 : 0);
-            if (counts && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
+            draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);
+            if (countsAsDeath && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
                 String message = draft.nodeDeaths
                         + " nodes died while executing this task or its nested calls, the last one in attempt "
                         + task.attempt() + ". Make sure that the task cannot crash a node, and then retry the task.";
@@ -285,7 +290,10 @@ public final class Transitions {
         });
     }
 
-    /** Makes the schedule dormant. A dormant schedule keeps its state, but no node claims the record. */
+    /**
+     * Makes the schedule dormant. A dormant schedule keeps its state, but no node claims the record, because the prefixed signature
+     * matches no method.
+     */
     static TaskRecord makeDormant(TaskRecord task) {
         return edit(task, draft -> {
             draft.signature =
@@ -439,6 +447,8 @@ public final class Transitions {
         /** Removes the lease and enters the next state. A schedule waits for its next planned time instead of finishing. */
         void endClaim(TaskState next, Instant at) {
             lease = null;
+            // failedAt marks an unresolved failure. In a schedule, a manual run for an earlier time must not resolve
+            // it.
             boolean coversFailure = failedAt == null || recurrence == null || recurrence.coversFailedRun();
             if (next == TaskState.FAILED || next == TaskState.PARKED) {
                 failedAt = at;

@@ -17,7 +17,8 @@ import org.hatask.spi.WaitingTasks;
 
 /**
  * Runs the rounds of {@link DeclaredSchedules}, and finds the task names of other application versions so that the rounds include their
- * schedules. One thread does both and owns the fields.
+ * schedules. Otherwise the schedule of a {@code @Scheduled} method that a new version has removed would never be stopped. One thread
+ * does both and owns the fields.
  */
 final class VersionMonitor {
 
@@ -74,7 +75,7 @@ final class VersionMonitor {
         if (!hasSearched || !hasSearchedAsMember && view.isJoined()) {
             List<WaitingTasks> waiting = store.waiting();
             renames.check(waiting, view.members());
-            waiting.forEach(kind -> declaredSchedules.track(Set.of(kind.task())));
+            waiting.forEach(variant -> declaredSchedules.track(Set.of(variant.task())));
             hasSearched = true;
             hasSearchedAsMember = view.isJoined();
         }
@@ -82,18 +83,18 @@ final class VersionMonitor {
     }
 
     private void search() {
-        Set<String> current = new HashSet<>();
+        Set<String> currentNames = new HashSet<>();
         cluster.view().members().stream()
                 .map(Node::tasks)
                 .filter(Objects::nonNull)
-                .forEach(tasks -> current.addAll(tasks.keySet()));
-        current.removeIf(name -> registry.find(name).isPresent());
+                .forEach(tasks -> currentNames.addAll(tasks.keySet()));
+        currentNames.removeIf(name -> registry.find(name).isPresent());
         Set<String> names = new HashSet<>(waitingNames.get());
         // The schedule of another member's task is read when the name appears, and again when the last member with that
         // name has left.
-        current.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
-        otherNames.stream().filter(name -> !current.contains(name)).forEach(names::add);
+        currentNames.stream().filter(name -> !otherNames.contains(name)).forEach(names::add);
+        otherNames.stream().filter(name -> !currentNames.contains(name)).forEach(names::add);
         declaredSchedules.track(names);
-        otherNames = current;
+        otherNames = currentNames;
     }
 }

@@ -24,8 +24,10 @@ import org.hatask.spi.TaskStore;
 
 /**
  * Resolves a deadlock between parent and child tasks. The deadlock occurs when every durable task on this node waits for the result of
- * another durable task, the child, and no slot is free for the child. The parent's wait then fails. The child stays in the store and runs
- * later.
+ * another durable task, the child, and no slot is free for the child. The parent's wait then fails. The child stays in the store and
+ * runs later.
+ *
+ * <p>This class also lets a draining node, which otherwise claims no new tasks, run the children that its running tasks wait for.
  *
  * <p>Any thread may register a wait. One thread at a time calls {@link #check}.
  */
@@ -46,7 +48,7 @@ final class WaitingParents {
     private final Predicate<String> hasSlot;
     private final LongSupplier nanoTime;
     private Set<TaskContext> stalledParents = Set.of();
-    private long stalledSince;
+    private long stalledSinceNanos;
 
     /** @param hasSlot whether a task of this name could start on this node now */
     WaitingParents(
@@ -99,6 +101,7 @@ final class WaitingParents {
         }
     }
 
+    /** Fails the waits for children without a slot, if the same parents have all been waiting for the whole grace period. */
     void check() {
         Set<TaskContext> parents =
                 waits.values().stream().map(ChildWait::parent).collect(Collectors.toSet());
@@ -106,9 +109,9 @@ final class WaitingParents {
         long now = nanoTime.getAsLong();
         if (waiting.isEmpty() || !waiting.equals(stalledParents)) {
             stalledParents = waiting;
-            stalledSince = now;
-        } else if (now - stalledSince >= GRACE_PERIOD.toNanos()) {
-            stalledSince = now;
+            stalledSinceNanos = now;
+        } else if (now - stalledSinceNanos >= GRACE_PERIOD.toNanos()) {
+            stalledSinceNanos = now;
             failBlockedWaits();
         }
     }

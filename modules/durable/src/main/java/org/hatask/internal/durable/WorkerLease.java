@@ -12,11 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this node as a worker and renews its lease. One lease covers all claimed tasks. A dedicated thread renews the lease five times
- * per lease length, so neither the number of tasks nor a slow task delays a renewal.
+ * Registers this node in the task store as a worker and renews its lease. Other nodes take over the claimed tasks of a worker whose
+ * lease has expired. One lease covers all claimed tasks. A dedicated thread renews the lease five times per lease length, so neither
+ * the number of tasks nor a slow task delays a renewal.
  *
- * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of the
- * length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
+ * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master. Its id is the incarnation, a dot and a
+ * counter. After losing its lease, the node registers under a new id.
+ *
+ * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of
+ * the length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
  *
  * <p>The lease's thread owns the state; any thread may read the state.
  */
@@ -86,12 +90,12 @@ final class WorkerLease {
         try {
             storeMonitor.onRequestSent();
             Renewal before = lastRenewal;
-            long sent = nanoTime.getAsLong();
-            boolean held = false;
+            long sendNanos = nanoTime.getAsLong();
+            boolean wasHeld = false;
             if (before != null && store.renew(before.worker(), length)) {
                 // Checked after the response, because the renewals of other nodes may have been as slow.
-                held = isHeld();
-                lastRenewal = new Renewal(before.worker(), sent, held ? before.heldSinceNanos() : sent);
+                wasHeld = isHeld();
+                lastRenewal = new Renewal(before.worker(), sendNanos, wasHeld ? before.heldSinceNanos() : sendNanos);
             } else {
                 if (before != null) {
                     log.info(
@@ -101,13 +105,13 @@ final class WorkerLease {
                     onChanged.run(); // Another node may already be executing the tasks that run here.
                 }
                 String worker = incarnation + "." + ++registrations;
-                sent = nanoTime.getAsLong();
+                sendNanos = nanoTime.getAsLong();
                 store.register(worker, length);
-                lastRenewal = new Renewal(worker, sent, sent);
+                lastRenewal = new Renewal(worker, sendNanos, sendNanos);
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;
             storeMonitor.onResponse();
-            if (!held) {
+            if (!wasHeld) {
                 onChanged.run();
             }
         } catch (RuntimeException | Error e) {
@@ -164,8 +168,8 @@ final class WorkerLease {
                 store.release(last.worker());
             } catch (RuntimeException e) {
                 log.warn(
-                        "This node's worker lease in the task store could not be released. Other nodes take over its "
-                                + "unfinished durable tasks, at the latest when the lease expires: {}",
+                        "This node's lease in the task store could not be released. Other nodes take over its "
+                                + "unfinished durable tasks, at the latest when the lease expires. Cause: {}",
                         e.getMessage());
             }
         }
