@@ -12,8 +12,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the master of every {@link Partition}. The coordination store holds the assignment in one record. All partitions that get a new
- * master in the same write share one epoch, which is higher than all earlier epochs. Immutable.
+ * Names the master of every {@link Partition}. A group of MASTER tasks has masters of its own, apart from the master of the cluster, so
+ * that the work spreads over the nodes. The coordination store holds the assignment in one record. All partitions that get a new master in
+ * the same write share one epoch, a number that is higher than all earlier epochs and lets the database reject the writes of an earlier
+ * master. Immutable.
  *
  * @param groups the states of each group's partitions, by group name and indexed by partition number
  * @param changes when and why masters changed, by epoch; contains the epochs that are still in use, and the newest epoch
@@ -38,10 +40,10 @@ public record Assignment(
     public static final Assignment NONE = new Assignment(Map.of(), new TreeMap<>(), Map.of(), 0);
 
     /**
-     * Identifies one registration of a node as a possible master of partitions. A leader does not have to be master of any partition yet.
-     * A node that registers again, for example with a new session, starts without partitions.
+     * Identifies one registration of a node as a possible master of partitions. A leader does not have to be master of any partition yet. A
+     * node that registers again, for example with a new session, starts without partitions.
      *
-     * @param session counts the registrations of the process, starting at 1
+     * @param session counts the registrations of the process, starting at 1; not the id of a store session
      */
     public record Leader(String nodeId, String incarnation, int session) {
 

@@ -13,11 +13,12 @@ import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the newest {@link ClusterView}. Membership and election replace the view under this object's lock, and any thread can read the view
- * without a lock.
+ * Holds the newest {@link ClusterView}, from which the rest of the engine reads the members and the masters. The {@link Membership} and the
+ * {@link MasterElection} replace the view under this object's lock, and any thread can read the view without a lock.
  *
- * <p>Listeners run on the given executor, which must have one thread so that the order is preserved. Observers and the callbacks of
- * {@link ClusterView#changed()} run directly on the thread that makes the change, so they must not block.
+ * <p>There are two kinds of subscribers. Listeners may block, and run on the given executor, which must have one thread so that the order
+ * is preserved. Observers, which are engine components, and the callbacks of {@link ClusterView#changed()} run directly on the thread that
+ * makes the change, so they must not block.
  */
 public final class ClusterState {
 
@@ -67,7 +68,7 @@ public final class ClusterState {
         return startupThread == Thread.currentThread();
     }
 
-    /** Returns whether this node is kept out of the cluster because of its {@link Placements}. */
+    /** Returns whether this node is kept out of the cluster, because its {@link Placements} conflict with those of a living node. */
     public boolean isRejected() {
         return rejected;
     }
@@ -85,7 +86,7 @@ public final class ClusterState {
         this.fenceFloors = fenceFloors;
     }
 
-    /** Replaces the description of this node. */
+    /** Replaces the description of this node. Also clears the startup thread, which may wait for the cluster from now on. */
     public void setSelf(Node self) {
         startupThread = null;
         replace(old -> new ClusterView(
@@ -120,10 +121,10 @@ public final class ClusterState {
 
     /** Marks the node as drained if an operator has drained the node. A node that is stopping keeps its own state. */
     private static Node applyDrain(Node node, OperatorCommands commands) {
-        Node plain = node.undrained();
-        return commands.isDrained(node.id()) && plain.state() == NodeState.UP
-                ? plain.withState(NodeState.DRAINED)
-                : plain;
+        Node undrainedNode = node.undrained();
+        return commands.isDrained(node.id()) && undrainedNode.state() == NodeState.UP
+                ? undrainedNode.withState(NodeState.DRAINED)
+                : undrainedNode;
     }
 
     /** Replaces the master. Ignores a master whose epoch is lower than the last known epoch. */

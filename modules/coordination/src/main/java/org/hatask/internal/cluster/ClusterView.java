@@ -8,8 +8,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of the cluster. To wait for a change, use {@link #changed()} of the view on which the decision was based, so that
- * no change is missed.
+ * An immutable snapshot of the cluster as this node last read it; {@link ClusterState} holds the newest one. A view may be stale, so only
+ * {@link Mastership} shows whether this node may act as master. To wait for a change, use {@link #changed()} of the view on which the
+ * decision was based, so that no change is missed.
  *
  * @param self this node, even if this node has not joined yet
  * @param members all members, ordered by id; those that an operator has drained are {@link NodeState#DRAINED}
@@ -68,7 +69,7 @@ public record ClusterView(
     }
 
     /**
-     * Returns the partition of a key, based on the group's current partition count.
+     * Returns the partition of a call's partition key, based on the group's current partition count.
      *
      * @param group the group name; empty for the master of the cluster
      */

@@ -4,7 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
-/** Executes operator commands for the whole cluster. Works on any node. Thread-safe. */
+/**
+ * Executes the commands that an operator sends to {@code /actuator/ha} for the whole cluster: promote, demote, drain and resume. A command
+ * is stored first and stays pending until the master has changed, which the engine reports through the {@code on...} methods. Works on any
+ * node. Thread-safe.
+ */
 public interface CommandHandler {
 
     /**
@@ -20,13 +24,16 @@ public interface CommandHandler {
     /** Completes the pending commands that this node's hand-over fulfils. Returns immediately. */
     void onDemoted();
 
-    /** Cancels this node's appointment and restores the previous one, because this node could not start its duties. Returns immediately. */
+    /**
+     * Reverts the operator's choice of this node as master, because this node could not start its {@link MasterDuties}. Returns
+     * immediately.
+     */
     void onPromotionFailed(String reason);
 
     /**
      * An operator command. The texts are cleaned and shortened, because they appear in logs and in the store.
      *
-     * @param kind the requested action
+     * @param kind the kind of command
      * @param node the id of the affected node
      * @param epoch the epoch that the operator has seen, so that a command based on a stale view is refused; null to skip this check
      * @param by the operator's name

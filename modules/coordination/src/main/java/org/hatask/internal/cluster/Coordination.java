@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to the coordination store. Thread-safe. */
+/**
+ * The connection to the coordination store: ZooKeeper, a database or memory, in which the nodes register and elect their master. The store
+ * keeps a session for each node, and deletes the node's ephemeral records when that session ends. Thread-safe.
+ */
 public interface Coordination extends AutoCloseable {
 
     /** Starts to connect and returns immediately. Failed attempts are retried without limit. */

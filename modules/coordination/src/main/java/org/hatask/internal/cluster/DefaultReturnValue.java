@@ -10,6 +10,7 @@ public final class DefaultReturnValue {
 
     /** Returns the default value for the return type of the called method. */
     public static @Nullable Object of(Class<?> returnType) {
+        // A new array holds the default value of its element type.
         return returnType.isPrimitive() && returnType != void.class
                 ? Array.get(Array.newInstance(returnType, 1), 0)
                 : null;

@@ -2,7 +2,10 @@ package org.hatask.internal.cluster;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Executes operator commands that affect a single group. Works on any node. Thread-safe. */
+/**
+ * Executes operator commands that affect a single group of MASTER tasks, which has masters of its own; see {@link Partition}. Works on any
+ * node. Thread-safe.
+ */
 public interface GroupCommandHandler {
 
     /**

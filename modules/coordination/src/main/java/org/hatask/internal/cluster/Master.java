@@ -6,8 +6,8 @@ import java.time.Instant;
  * The stored record of the cluster's master.
  *
  * @param nodeId the master's node id
- * @param incarnation the master's incarnation
- * @param epoch the master's epoch, which is the fencing token
+ * @param incarnation identifies the master's process; see {@link Node#incarnation()}
+ * @param epoch a number that increases with every new master, so that a database can reject the writes of an earlier master
  * @param since when the node became master, on the master's clock; for display only
  * @param cause why the master changed
  */

@@ -1,8 +1,9 @@
 package org.hatask.internal.cluster;
 
 /**
- * The work, other than tasks, that a node starts on promotion and stops on demotion, such as beans that run only on the master. The
- * methods are called by one thread at a time and may block. Calls of {@link #onPromoted} and {@link #onDemoted} alternate.
+ * The work, other than tasks, that a node starts when it becomes master (promotion) and stops when its mastership ends (demotion), such as
+ * beans that run only on the master. The methods are called by one thread at a time and may block. Calls of {@link #onPromoted} and
+ * {@link #onDemoted} alternate.
  */
 public interface MasterDuties {
 

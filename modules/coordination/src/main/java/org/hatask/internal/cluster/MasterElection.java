@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>At most one node holds the {@link Mastership} at any time.
- *   <li>Each epoch has one master, and a later master has a higher epoch.
+ *   <li>Each mastership has a number, its epoch. Each epoch has one master, and a later master has a higher epoch.
  *   <li>A mastership that is not renewed expires on the master's node before another node becomes master.
  * </ul>
  */
@@ -34,8 +34,9 @@ public interface MasterElection extends AutoCloseable {
     void resign(String cause, Duration atMost);
 
     /**
-     * Releases the mastership without a hand-over, because this node cannot start its duties. If only operators choose the master, this
-     * node does not try again before the next promotion. Does nothing unless this node is master in the given epoch. Returns immediately.
+     * Releases the mastership without a hand-over, because this node cannot start its {@link MasterDuties}. If only operators choose the
+     * master, this node does not try again before the next promotion. Does nothing unless this node is master in the given epoch. Returns
+     * immediately.
      *
      * @param cause the text for the history
      */
@@ -50,8 +51,8 @@ public interface MasterElection extends AutoCloseable {
     void preferOtherNodes(@Nullable String reason);
 
     /**
-     * Reports that the master's address refuses connections. If enough nodes report this, the master is deposed before its session expires.
-     * Returns immediately.
+     * Reports that the master's address refuses connections. If enough nodes report this, they delete the master's records, so that the
+     * election does not wait for the master's session to expire. Returns immediately.
      */
     void reportMasterDead(Master master);
 

@@ -2,7 +2,10 @@ package org.hatask.internal.cluster;
 
 import java.time.Duration;
 
-/** Reports whether this node is master. Each call checks the lease at that moment. Thread-safe and never blocks. */
+/**
+ * Reports whether this node is master. A mastership is a lease: it expires unless the node keeps renewing it in the coordination store.
+ * Each call checks the lease at that moment. An epoch is a number that increases with every new master. Thread-safe and never blocks.
+ */
 public interface Mastership {
 
     /** Returns the epoch in which this node is master of the cluster, or 0 if this node is not master. */
@@ -13,7 +16,10 @@ public interface Mastership {
         return partition.isCluster() ? heldEpoch() : 0;
     }
 
-    /** Returns whether tasks of the partition may start: the listener was notified of the gain, and the partition is not drained yet. */
+    /**
+     * Returns whether tasks of the partition may start: the engine was notified of the gain, and the partition's tasks have not yet been
+     * drained for a hand-over. Does not check the mastership; use {@link #heldEpoch(Partition)} for that.
+     */
     default boolean admitsTasks(Partition partition) {
         return true;
     }

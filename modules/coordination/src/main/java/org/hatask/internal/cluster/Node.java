@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored record of a member.
+ * Describes one running application. Each node publishes this description in the coordination store, which makes the node a member of the
+ * cluster. A link is the connection over which one node calls the tasks of another.
  *
  * @param id the name of the node, which survives a restart
  * @param incarnation a random value that identifies one run of the process
@@ -63,6 +64,7 @@ public record Node(
 
     /** Returns whether other nodes can open a link to this node. A node without a web server publishes only its host. */
     public boolean acceptsLinks() {
+        // A port or a path shows that there is a web server.
         return uri.getPort() >= 0 || !"".equals(uri.getPath());
     }
 

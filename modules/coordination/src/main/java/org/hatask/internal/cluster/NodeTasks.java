@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the task list of a member record, which maps each task name to the hash of the signature. The hash is {@link String#hashCode()},
- * because the JDK specifies and caches that value. A collision is harmless: the receiving node compares the full signatures and refuses the
- * call.
+ * Builds the task list of a member record, which maps each task name to the hash of the signature. During a rolling update the nodes have
+ * different tasks, and the list lets a caller skip the nodes that cannot execute a call. The hash is {@link String#hashCode()}, because the
+ * JDK specifies and caches that value. A collision is harmless: the receiving node compares the full signatures and refuses the call.
  */
 public final class NodeTasks {
 

@@ -5,10 +5,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator command together with its result.
+ * An operator command ({@link CommandHandler.Command}) together with its origin and its current status. This record is the response to the
+ * operator and an entry in the command history.
  *
  * @param id the unique id of the command
- * @param kind the requested action
+ * @param kind the kind of command
  * @param node the id of the affected node
  * @param by the operator's name
  * @param why the operator's reason, or null
@@ -30,7 +31,7 @@ public record OperatorAction(
         @Nullable String message,
         @Nullable Instant endedAt) {
 
-    /** The actions that an operator can request. */
+    /** The commands that an operator can give. */
     public enum CommandKind {
         /** Makes the node master. */
         PROMOTE,
@@ -42,9 +43,9 @@ public record OperatorAction(
         RESUME
     }
 
-    /** The result of a command. */
+    /** The status of a command. Every value except {@link #UNDER_WAY} is final. */
     public enum CommandResult {
-        /** The command is stored but has not taken effect yet. */
+        /** The command is in progress: it has not taken effect yet. */
         UNDER_WAY,
         DONE,
         /** The command was not accepted, and nothing has changed. */
@@ -54,7 +55,7 @@ public record OperatorAction(
     }
 
     /**
-     * Creates the action for a command that has just arrived.
+     * Creates the entry for a command that has just arrived.
      *
      * @param via the id of the node that received the command
      */

@@ -13,8 +13,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operator commands that are in force, and the recent command history. The coordination store holds them in one record, which is
- * updated by compare-and-set on the version. Immutable.
+ * The operator commands that are in force, and the recent command history. A promotion or demotion stays in force as an
+ * {@link Appointment}, and a drain as a {@link DrainCommand}. The coordination store holds them in one record, which is updated by
+ * compare-and-set on the version. Immutable.
  *
  * @param appointment the latest promotion or demotion, or null if there is none
  * @param drained the drained nodes, by node id
@@ -58,7 +59,8 @@ public record OperatorCommands(
 
     /**
      * The effect of the latest promotion or demotion. A promotion sets {@code nodeId}, and a demotion sets {@code demoted} instead. The
-     * duties of a master are its {@link MasterDuties}.
+     * appointed node is the node that an operator has chosen as master. A node can fail to become master if its {@link MasterDuties} do not
+     * start.
      *
      * @param nodeId the node that should be master; null after a demotion
      * @param incarnation the appointed process. If masters are elected, the appointment ends with that process. Null if only operators
@@ -150,22 +152,22 @@ public record OperatorCommands(
     }
 
     public OperatorCommands withDrained(String nodeId, DrainCommand drain) {
-        Map<String, DrainCommand> more = new HashMap<>(drained);
-        more.put(nodeId, drain);
-        return new OperatorCommands(appointment, more, actions, version);
+        Map<String, DrainCommand> newDrained = new HashMap<>(drained);
+        newDrained.put(nodeId, drain);
+        return new OperatorCommands(appointment, newDrained, actions, version);
     }
 
     public OperatorCommands withoutDrained(String nodeId) {
-        Map<String, DrainCommand> fewer = new HashMap<>(drained);
-        fewer.remove(nodeId);
-        return new OperatorCommands(appointment, fewer, actions, version);
+        Map<String, DrainCommand> remainingDrained = new HashMap<>(drained);
+        remainingDrained.remove(nodeId);
+        return new OperatorCommands(appointment, remainingDrained, actions, version);
     }
 
     public OperatorCommands withVersion(int newVersion) {
         return new OperatorCommands(appointment, drained, actions, newVersion);
     }
 
-    /** Returns a copy that contains the action. An action with the same id is replaced. */
+    /** Returns a copy that contains the command. A command with the same id is replaced. */
     public OperatorCommands with(OperatorAction action) {
         List<OperatorAction> all = new ArrayList<>(actions);
         all.replaceAll(known -> known.id().equals(action.id()) ? action : known);

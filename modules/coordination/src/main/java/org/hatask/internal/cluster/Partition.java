@@ -3,7 +3,9 @@ package org.hatask.internal.cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of MASTER tasks that has a master of its own: a whole group, or one share of a group's keys.
+ * A set of MASTER tasks that has a master of its own: a whole group, or one share of a group's keys. A group is a name that MASTER tasks
+ * declare to get a master apart from the master of the cluster. A key is the argument of a call, such as an account number, that selects
+ * the partition.
  *
  * @param group the group name; empty for the tasks of the cluster's master
  * @param number the index, starting at 0; always 0 in a group without keys

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 /**
  * The declarations of one application version that determine which master writes for a task. A task's placement is its role and, for a
  * MASTER task, its group and the parameter that selects the partition. Two nodes may only be in a cluster together if they agree on every
- * task and group that both declare.
+ * task and group that both declare. Otherwise, during a rolling update, two masters could execute the same task for the same key.
  *
  * @param tasks the {@link #placement} of each task, by its name and by each of its former names
  * @param groups the partition count of each group
@@ -17,7 +17,7 @@ public record Placements(Map<String, String> tasks, Map<String, Integer> groups)
     /** The placement of a task with the role ANY or WORKER. These roles need not agree, because neither promises a single writer. */
     public static final String NO_MASTER = "*";
 
-    private static final char KEY = '#';
+    private static final char KEY_SEPARATOR = '#';
 
     public Placements {
         tasks = Collections.unmodifiableMap(new TreeMap<>(tasks));
@@ -28,10 +28,10 @@ public record Placements(Map<String, String> tasks, Map<String, Integer> groups)
      * Returns the placement of a MASTER task: a text that is equal for two declarations if they choose the same master for a call.
      *
      * @param group empty for the master of the cluster
-     * @param keyParameter the index of the parameter that selects the partition; negative if the group has only one
+     * @param keyParameter the index of the parameter that selects the partition; negative if the group has only one partition
      */
     public static String placement(String group, int keyParameter) {
-        return keyParameter < 0 ? group : group + KEY + (keyParameter + 1);
+        return keyParameter < 0 ? group : group + KEY_SEPARATOR + (keyParameter + 1);
     }
 
     /** Describes a placement for a message. */
@@ -42,10 +42,11 @@ public record Placements(Map<String, String> tasks, Map<String, Integer> groups)
         if (placement.isEmpty()) {
             return "role MASTER without a group";
         }
-        int key = placement.indexOf(KEY);
+        int separatorIndex = placement.indexOf(KEY_SEPARATOR);
         return "role MASTER in group '"
-                + (key < 0
+                + (separatorIndex < 0
                         ? placement + "'"
-                        : placement.substring(0, key) + "' with the key in parameter " + placement.substring(key + 1));
+                        : placement.substring(0, separatorIndex) + "' with the key in parameter "
+                                + placement.substring(separatorIndex + 1));
     }
 }

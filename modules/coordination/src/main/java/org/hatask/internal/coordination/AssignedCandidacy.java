@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allows only the node that an operator has appointed to become master, in any incarnation. If there has never been an appointment, the
- * first node that can lead appoints itself. This strategy ignores {@link #preferOtherNodes}, because no other node would take over.
+ * The election strategy in which only operators choose the master. Only the node that an operator has promoted, the appointed node, may
+ * become master, also after a restart. If there has never been an appointment, the first node that may be master appoints itself. This
+ * strategy ignores {@link #preferOtherNodes}, because no other node would take over.
  */
 final class AssignedCandidacy implements Candidacy {
 
@@ -26,7 +27,7 @@ final class AssignedCandidacy implements Candidacy {
     /** The version of the operator commands on which the latest attempt to become master depends; -1 before the first attempt. */
     private int guardedVersion = -1;
 
-    /** The version for which the last attempt failed, because the store has a newer one. Reset on the next tick. */
+    /** The version for which the last attempt failed, because the store has a newer one. Reset by {@link #check()}. */
     private int staleVersion = -1;
 
     /** The appointment under which this node could not start its duties. */
@@ -92,9 +93,10 @@ final class AssignedCandidacy implements Candidacy {
         if (session == null) {
             return;
         }
-        OperatorCommands.Appointment own = new OperatorCommands.Appointment(
+        OperatorCommands.Appointment ownAppointment = new OperatorCommands.Appointment(
                 self.id(), null, null, null, null, null, store.loop().now(), "first node");
-        StoreWrite write = OperatorCommandsWatch.write(store.paths().assigned(), commands.withAppointment(own));
+        StoreWrite write =
+                OperatorCommandsWatch.write(store.paths().assigned(), commands.withAppointment(ownAppointment));
         appointWrite.run(() -> session.write(List.of(write)), response -> {
             if (response.isDone()) {
                 log.info("[{}] No master was ever appointed; node {} appoints itself", store.cluster(), self.id());

@@ -5,10 +5,11 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An election strategy, which decides whether this node may become master. The {@link MastershipHolder} acts on the decision.
+ * An election strategy, which decides whether this node may become master. The {@link MastershipHolder} acts on the decision. A candidate
+ * is a node that takes part in the election, and to lead means to be master.
  *
- * <p>All methods are called on the loop. A candidacy has no reference to the holder. The candidacy returns an {@link ElectionDecision}, and
- * requests a new evaluation through a callback that only queues a task on the loop.
+ * <p>All methods are called on the coordination thread (the {@link Loop}). A candidacy has no reference to the holder. The candidacy
+ * returns an {@link ElectionDecision}, and requests a new evaluation through a callback that only queues a task on the loop.
  */
 interface Candidacy {
 
@@ -65,15 +66,15 @@ interface Candidacy {
     /** Returns checks that succeed as long as this node's candidate record exists; empty if this node has no such record. */
     List<StoreWrite> guards();
 
-    /** Retries failed requests. Called on every tick while this node waits or leads. */
+    /** Retries failed requests. Called on every tick of the {@link LeaseRenewer} while this node waits or leads. */
     void check();
 
     /** Leaves the mastership to any other node that can lead. A null reason restores the normal behaviour. */
     default void preferOtherNodes(@Nullable String reason) {}
 
-    /** Records that other nodes have deposed this node. {@link #enterElection} is called next. */
+    /** Records that other nodes have deposed this node by deleting its records. {@link #enterElection} is called next. */
     default void onDeposed() {}
 
-    /** Records that this node could not start its duties and has released the mastership. */
+    /** Records that this node could not start its master duties, such as primary-only beans, and has released the mastership. */
     default void onPromotionFailed() {}
 }

@@ -2,10 +2,13 @@ package org.hatask.internal.coordination;
 
 import org.jspecify.annotations.Nullable;
 
-/** The queue of candidates for the mastership, in order of arrival. Each store provides an implementation. The loop owns the state. */
+/**
+ * The queue of the nodes that want to become master, in order of arrival. {@link OldestCandidacy} elects the first node of the queue. Each
+ * store provides an implementation. The coordination thread (the {@link Loop}) owns the state.
+ */
 public interface CandidateQueue {
 
-    /** The number of candidates, including the master, that keep their lease valid so that they can lead immediately. */
+    /** The number of candidates, including the master, that keep their lease valid so that they can act as master immediately. */
     int FRONT_SIZE = 8;
 
     /** Adds this node to the end of the queue, with the current session. */

@@ -17,7 +17,8 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether an operator command is allowed, and computes its effect. Does not access the store.
+ * Decides whether an operator command is allowed, and computes its effect. Does not access the store; {@link StoreCommandHandler} does
+ * that. The appointed node is the node that an operator has last promoted.
  *
  * @param operatorChoosesMaster whether only operators choose the master
  */
@@ -67,6 +68,7 @@ record CommandRules(boolean operatorChoosesMaster) {
         }
         OperatorCommands.Appointment appointment = commands.appointment();
         boolean appointed = appointment != null && appointment.appoints(node);
+        // Promoting the current master is allowed if that replaces the appointment, for example a demotion.
         if (view.isMaster(node) && (appointed || !operatorChoosesMaster && appointment == null)) {
             return Optional.of("Node " + node.id() + " is master already.");
         }
@@ -107,9 +109,9 @@ record CommandRules(boolean operatorChoosesMaster) {
             return Optional.of("Node " + command.node()
                     + " is master and no other node could be: start one, or resume one that is drained.");
         }
-        boolean last = view.members().stream()
+        boolean isLastExecutor = view.members().stream()
                 .noneMatch(node -> node.canReceiveTasks() && !node.id().equals(command.node()));
-        return last
+        return isLastExecutor
                 ? Optional.of("No node would be left to execute tasks: start or resume another node first.")
                 : Optional.empty();
     }
@@ -143,6 +145,7 @@ record CommandRules(boolean operatorChoosesMaster) {
         OperatorCommands.Appointment before = commands.appointment();
         String previous = before == null ? null : before.nodeId();
         Node node = view.member(command.node()).orElse(null);
+        // Without an incarnation, the appointment survives a restart of the node.
         @Nullable String incarnation = operatorChoosesMaster || node == null ? null : node.incarnation();
         return switch (command.kind()) {
             case PROMOTE ->

@@ -10,7 +10,10 @@ import java.util.Set;
 import org.hatask.internal.coordination.Store.LocalCopy;
 import org.jspecify.annotations.Nullable;
 
-/** Holds a node's last known {@link StoreContents} and notifies watchers of changes. The loop owns the state. */
+/**
+ * Provides the change notifications of a {@link Store} that only delivers snapshots of all records, such as a database. Holds this node's
+ * last {@link StoreContents}, and compares each new snapshot with the last one. The coordination thread (the {@link Loop}) owns the state.
+ */
 public final class ContentsWatcher {
 
     private final Loop loop;
@@ -37,12 +40,12 @@ public final class ContentsWatcher {
      *
      * @return whether any record has changed
      */
-    public boolean update(StoreContents now) {
+    public boolean update(StoreContents newContents) {
         StoreContents before = contents;
-        contents = now;
-        Set<String> differences = before.differences(now);
+        contents = newContents;
+        Set<String> differences = before.differences(newContents);
         for (String path : differences) {
-            boolean deleted = now.get(path) == null;
+            boolean deleted = newContents.get(path) == null;
             if (deleted) {
                 notifyWatchers(deletionWatchers.remove(path));
             }
@@ -55,9 +58,9 @@ public final class ContentsWatcher {
         return !differences.isEmpty();
     }
 
-    private void notifyWatchers(@Nullable Set<Runnable> all) {
-        if (all != null) {
-            all.forEach(loop::execute);
+    private void notifyWatchers(@Nullable Set<Runnable> watchers) {
+        if (watchers != null) {
+            watchers.forEach(loop::execute);
         }
     }
 
@@ -76,22 +79,22 @@ public final class ContentsWatcher {
     }
 
     /** Implements {@link Store#localCopy}. */
-    public LocalCopy localCopy(String path, boolean children, Runnable onLoaded, Runnable onChanged) {
-        return new PathView(path, children, onLoaded, onChanged);
+    public LocalCopy localCopy(String path, boolean viewsChildren, Runnable onLoaded, Runnable onChanged) {
+        return new PathView(path, viewsChildren, onLoaded, onChanged);
     }
 
     /** A view of one record, or of the records below one path. */
     private final class PathView implements LocalCopy {
 
         private final String path;
-        private final boolean children;
+        private final boolean viewsChildren;
         private final Runnable onLoaded;
         private final Runnable onChanged;
         private boolean loadAnnounced;
 
-        PathView(String path, boolean children, Runnable onLoaded, Runnable onChanged) {
+        PathView(String path, boolean viewsChildren, Runnable onLoaded, Runnable onChanged) {
             this.path = path;
-            this.children = children;
+            this.viewsChildren = viewsChildren;
             this.onLoaded = onLoaded;
             this.onChanged = onChanged;
         }
@@ -112,7 +115,7 @@ public final class ContentsWatcher {
         }
 
         private boolean contains(String recordPath) {
-            return children ? recordPath.startsWith(path + "/") : recordPath.equals(path);
+            return viewsChildren ? recordPath.startsWith(path + "/") : recordPath.equals(path);
         }
 
         @Override
@@ -124,7 +127,7 @@ public final class ContentsWatcher {
         public List<StoreRecord> all() {
             return !loadAnnounced
                     ? List.of()
-                    : children ? contents.below(path) : get(path).stream().toList();
+                    : viewsChildren ? contents.below(path) : get(path).stream().toList();
         }
 
         @Override

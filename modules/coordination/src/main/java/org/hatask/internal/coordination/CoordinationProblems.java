@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the current problems of the coordination for the health endpoint. Thread-safe. */
 public final class CoordinationProblems {
 
-    private final Map<String, String> byPart = new ConcurrentHashMap<>();
+    private final Map<String, String> textByComponent = new ConcurrentHashMap<>();
     private final InvalidRecordLog invalidRecords;
 
     /** @param nanoTime a monotonic clock */
@@ -22,20 +22,20 @@ public final class CoordinationProblems {
      *
      * @return whether the component had no problem before, in which case the caller should log the text
      */
-    public boolean show(String part, String text) {
-        return byPart.put(part, text) == null;
+    public boolean show(String component, String text) {
+        return textByComponent.put(component, text) == null;
     }
 
     /** Clears the problem of a component. */
-    public void clear(String part) {
-        byPart.remove(part);
+    public void clear(String component) {
+        textByComponent.remove(component);
     }
 
     /** Returns all problems in one line, or null if there are none. */
     public @Nullable String summary() {
-        return byPart.isEmpty()
+        return textByComponent.isEmpty()
                 ? null
-                : byPart.entrySet().stream()
+                : textByComponent.entrySet().stream()
                         .sorted(Map.Entry.comparingByKey())
                         .map(Map.Entry::getValue)
                         .collect(Collectors.joining("; "));

@@ -16,19 +16,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the process of a member has died before the member's session expires, so that the member's durable tasks can restart
- * elsewhere. The rules are:
+ * elsewhere. Processes are identified by their incarnation, a random value that is new for each start. {@link DeadMasterRemover} does the
+ * same for the mastership. The rules are:
  *
  * <ol>
- *   <li>A node whose connection to a member is refused becomes a witness. The witness writes the record {@code
- *       /refused/<member>~<witness>}, with the incarnations of both nodes.
+ *   <li>A node whose connection to a member is refused becomes a witness. The witness writes the store record
+ *       {@code /refused/<member>~<witness>}, with the incarnations of both nodes.
  *   <li>Every node reads these records.
  *   <li>A member that is alive, for example behind a firewall, answers by writing the record {@code /refused/<member>~<member>}. The
  *       witnesses that this answer lists no longer count.
- *   <li>A member counts as dead if two witnesses stay unanswered for {@link #ANSWER_TIME}. One witness is enough if that witness is
- *       refused by all other members.
+ *   <li>A member counts as dead if two witnesses stay unanswered for {@link #ANSWER_TIME}. One witness is enough if that witness is refused
+ *       by all other members.
  * </ol>
  *
- * <p>The loop owns all state. The public methods can be called on any thread.
+ * <p>The coordination thread (the {@link Loop}) owns all state. The public methods can be called on any thread.
  */
 public final class CrashWitnesses {
 
@@ -45,7 +46,7 @@ public final class CrashWitnesses {
     private final RecordCache cache;
 
     /** The records of this node, by the incarnation that they are about. */
-    private final Map<String, EphemeralRecord> records = new HashMap<>();
+    private final Map<String, EphemeralRecord> ownRecords = new HashMap<>();
 
     /** The incarnations that refused this node's last connection. */
     private final Set<String> refusingIncarnations = new HashSet<>();
@@ -68,7 +69,7 @@ public final class CrashWitnesses {
         this.onDead = onDead;
         this.cache = new RecordCache(store, store.paths().refused(), true, this::evaluate);
         state.addObserver(() -> loop.execute(this::viewChanged));
-        store.followSession(session -> records.values().forEach(EphemeralRecord::reconcile), () -> {});
+        store.followSession(session -> ownRecords.values().forEach(EphemeralRecord::reconcile), () -> {});
     }
 
     /** Records that a member, which this node has reached before, refuses connections, or withdraws that record. */
@@ -89,7 +90,7 @@ public final class CrashWitnesses {
     }
 
     private EphemeralRecord record(String incarnation) {
-        return records.computeIfAbsent(incarnation, any -> new EphemeralRecord(store, path(any, self())));
+        return ownRecords.computeIfAbsent(incarnation, any -> new EphemeralRecord(store, path(any, self())));
     }
 
     private String path(String member, String witness) {
@@ -108,7 +109,7 @@ public final class CrashWitnesses {
         if (state.view().isJoined()) {
             cache.start();
         }
-        if (!records.isEmpty()) {
+        if (!ownRecords.isEmpty()) {
             evaluate();
             // A deposed master leaves the members at once, possibly before the other nodes have counted its witnesses.
             loop.schedule(answerTime().multipliedBy(6), this::removeObsoleteRecords);
@@ -120,7 +121,8 @@ public final class CrashWitnesses {
         List.copyOf(refusingIncarnations).stream()
                 .filter(each -> !members.contains(each))
                 .forEach(this::withdraw);
-        records.entrySet()
+        ownRecords
+                .entrySet()
                 .removeIf(each ->
                         !members.contains(each.getKey()) && each.getValue().isAbsent());
     }
@@ -129,12 +131,16 @@ public final class CrashWitnesses {
         Set<String> members = members();
         Map<String, Set<String>> witnesses = readWitnesses(members);
         answer(witnesses.remove(self()));
-        witnesses.forEach((member, all) -> all.removeAll(answeredWitnesses(member)));
+        witnesses.forEach((member, witnessesOfMember) -> witnessesOfMember.removeAll(answeredWitnesses(member)));
 
-        boolean alone = members.stream()
+        // If every other member refuses this node, there can be no second witness.
+        boolean refusedByAllOthers = members.stream()
                 .allMatch(member -> member.equals(self())
                         || witnesses.getOrDefault(member, Set.of()).contains(self()));
-        witnesses.values().removeIf(all -> all.size() < REQUIRED_WITNESSES && !(alone && all.contains(self())));
+        witnesses
+                .values()
+                .removeIf(witnessesOfMember -> witnessesOfMember.size() < REQUIRED_WITNESSES
+                        && !(refusedByAllOthers && witnessesOfMember.contains(self())));
 
         long now = loop.nanoTime();
         StoreSession session = store.session();
@@ -161,9 +167,9 @@ public final class CrashWitnesses {
 
     /** Reports the death unless the store has an answer that the local copy lacks. */
     private void confirm(StoreSession session, String member) {
-        List<String> known = answeredWitnesses(member);
+        List<String> cachedAnswer = answeredWitnesses(member);
         loop.onResponse(session.read(List.of(path(member, member))), read -> {
-            if (!read.isDone() || !known.equals(parseAnswer(read.recordAt(0)))) {
+            if (!read.isDone() || !cachedAnswer.equals(parseAnswer(read.recordAt(0)))) {
                 reportedIncarnations.remove(member);
                 loop.schedule(ANSWER_TIME, this::evaluate);
             } else if (reportedIncarnations.contains(member)) {
@@ -198,7 +204,7 @@ public final class CrashWitnesses {
     private void answer(@Nullable Set<String> witnesses) {
         if (witnesses != null) {
             record(self()).setDesired(String.join(SEPARATOR, witnesses).getBytes(StandardCharsets.UTF_8));
-        } else if (records.containsKey(self())) {
+        } else if (ownRecords.containsKey(self())) {
             record(self()).setDesired(null);
         }
     }

@@ -17,17 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deposes a master whose process has died, without waiting for the master's session to expire. To depose means to delete the records of
- * the master, so that another node can be elected. A node whose connection to the master is refused is a witness, and writes a witness
- * record below {@code /gone}. When there are enough witnesses, one transaction deletes the master's records, on condition that the epoch
- * is unchanged. A cluster with three or more members needs two witnesses, so that one broken connection cannot depose a master.
+ * Deposes a master whose process has died, without waiting for the master's session with the coordination store to expire. To depose means
+ * to delete the records of the master, so that another node can be elected. A node whose connection to the master is refused is a witness,
+ * and writes a witness record below {@code /gone}. When there are enough witnesses, one transaction deletes the master's records, on
+ * condition that the epoch, which increases with every new master, is unchanged. A cluster with three or more members needs two witnesses,
+ * so that one broken connection cannot depose a master.
  *
  * <p>The deposed master may still be alive, for example behind a firewall that rejects connections. That node detects the deletion of its
  * records, stops its MASTER tasks and re-enters the election. Until then two nodes may act as master, although the old epoch is already
  * stale. The overlap lasts until the store notifies the old master or, if the store is unreachable too, until the old master's lease
  * expires. {@code ha.election.crash-takeover=false} avoids this overlap.
  *
- * <p>The loop owns the state.
+ * <p>The coordination thread (the {@link Loop}) owns the state.
  */
 final class DeadMasterRemover {
 
@@ -51,6 +52,7 @@ final class DeadMasterRemover {
     private final StorePaths paths;
     private final ClusterState state;
 
+    /** The master whose address refuses this node's connections, or null. */
     private @Nullable Master suspect;
 
     /** Called when the witness records change. One instance per suspected master, because the store notifies each instance only once. */
@@ -114,6 +116,7 @@ final class DeadMasterRemover {
     void warmUp() {
         Master master = state.view().master();
         if (master != null) {
+            // The results are not needed, and no master is deposed unless it is suspected.
             ownWitnessDelay(master);
             hasEnoughWitnesses(List.of(), master);
             countWitnesses(master);
@@ -124,11 +127,11 @@ final class DeadMasterRemover {
      * Returns how long a node waits before writing its witness record. All nodes detect the master's death at the same moment, and each
      * node reads the records of the others. If all nodes wrote at once, the load would grow with the square of the cluster size.
      *
-     * @param before the number of members, other than the master, whose id is lower than the id of this node
+     * @param lowerIdCount the number of members, other than the master, whose id is lower than the id of this node
      */
-    static Duration witnessDelay(long before) {
+    static Duration witnessDelay(long lowerIdCount) {
         // The binary logarithm, rounded down: round 0 has 4 nodes, round 1 has 8 nodes, and so on.
-        int round = Long.SIZE - 1 - Long.numberOfLeadingZeros(before / FIRST_WITNESSES + 1);
+        int round = Long.SIZE - 1 - Long.numberOfLeadingZeros(lowerIdCount / FIRST_WITNESSES + 1);
         return ROUND_DELAY.multipliedBy(round);
     }
 
@@ -213,6 +216,7 @@ final class DeadMasterRemover {
         return witnesses;
     }
 
+    /** Returns the writes that depose the master, given its master, lease and member records in that order; empty if already deposed. */
     private List<StoreWrite> removal(Master master, StoreResponse masterRecords) {
         StoreRecord record = masterRecords.recordAt(0);
         StoreRecord lease = masterRecords.recordAt(1);

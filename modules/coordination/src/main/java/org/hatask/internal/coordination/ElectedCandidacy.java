@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base of the strategies that elect a master. Operator commands take precedence over the strategy: a node that must not be master,
- * such as a drained node, leaves the election. If an operator has appointed another node as master, this node stays a candidate but does
- * not become master. See {@link Eligibility}.
+ * The base of the strategies that elect a master among the candidates, which are the nodes that take part in the election. Operator
+ * commands take precedence over the strategy: a node that must not be master, such as a drained node, leaves the election. If an operator
+ * has promoted (appointed) another node, this node stays a candidate but does not become master. See {@link Eligibility}.
  */
 abstract class ElectedCandidacy implements Candidacy {
 
@@ -29,9 +29,10 @@ abstract class ElectedCandidacy implements Candidacy {
     private final SingleFlight cancelWrite;
     private @Nullable String preferOthersReason;
 
-    /** The newest appointment. The next field is the time at which this node first saw that appointment. */
+    /** The newest appointment. */
     private OperatorCommands.@Nullable Appointment appointment;
 
+    /** When this node first read the newest appointment. */
     private Instant appointedSince;
 
     /**
@@ -57,9 +58,9 @@ abstract class ElectedCandidacy implements Candidacy {
         }
         Instant masterless = view.masterlessSince();
         if (masterless != null) {
-            Instant waiting = masterless.isAfter(appointedSince) ? masterless : appointedSince;
+            Instant waitingSince = masterless.isAfter(appointedSince) ? masterless : appointedSince;
             Duration timeout = store.sessionTimeout().multipliedBy(APPOINTMENT_TIMEOUT_IN_SESSIONS);
-            appointmentExpired |= waiting.plus(timeout).isBefore(now);
+            appointmentExpired |= waitingSince.plus(timeout).isBefore(now);
         }
         return Eligibility.of(view, preferOthersReason, appointmentExpired);
     }
@@ -105,7 +106,7 @@ abstract class ElectedCandidacy implements Candidacy {
         };
     }
 
-    /** A master keeps its candidate record until the hand-over has finished. */
+    /** Leaves the election, unless this node is master. A master keeps its candidate record until the hand-over has finished. */
     private ElectionDecision stepDown(boolean isMaster, String cause) {
         if (!isMaster && isCandidate()) {
             withdraw();
@@ -113,18 +114,21 @@ abstract class ElectedCandidacy implements Candidacy {
         return new StepDown(cause);
     }
 
-    /** Lets the strategy decide again. Otherwise the other nodes would wait for an appointed node that prefers not to lead. */
+    /**
+     * Cancels an appointment of this node, so that the strategy decides again. Otherwise the other nodes would wait for an appointed node
+     * that prefers not to lead.
+     */
     private void cancelOwnAppointment(String cause) {
         Node self = state.view().self();
         OperatorCommands commands = state.view().commands();
-        OperatorCommands.Appointment own = commands.appointment();
+        OperatorCommands.Appointment currentAppointment = commands.appointment();
         StoreSession session = store.session();
-        if (session == null || own == null || !own.appoints(self)) {
+        if (session == null || currentAppointment == null || !currentAppointment.appoints(self)) {
             return;
         }
         String message = "Node " + self.id() + " does not lead while another node can: " + cause;
         OperatorCommands next = commands.withAppointment(null)
-                .updateUnderWay(action -> action.id().equals(own.actionId())
+                .updateUnderWay(action -> action.id().equals(currentAppointment.actionId())
                         ? action.withResult(
                                 CommandResult.FAILED, message, store.loop().now())
                         : action);
@@ -135,7 +139,7 @@ abstract class ElectedCandidacy implements Candidacy {
                         "[{}] The promotion of node {} by {} is cancelled: {}",
                         store.cluster(),
                         self.id(),
-                        own.by(),
+                        currentAppointment.by(),
                         cause);
             }
         });

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The effect of the operator commands and the node's state on this node's part in an election. A command overrides the election strategy as
- * long as the process named in the command is alive.
+ * long as the process named in the command is alive. A promote command appoints a node as master. {@link ElectedCandidacy} acts on the
+ * result.
  *
  * @param status how this node takes part
  * @param cause the reason for the status, for the history

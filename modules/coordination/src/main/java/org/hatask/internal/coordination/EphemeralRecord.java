@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, updates or deletes one ephemeral record of this node until the store matches the desired state. Sends one request at a time and
- * tolerates lost responses. The loop owns the state.
+ * Maintains one ephemeral record of this node, which is a record that the {@link Store} deletes when the node's session ends. The user sets
+ * the desired state, and this class reconciles: it creates, updates or deletes the record until the store matches that state. Sends one
+ * request at a time and tolerates lost responses. The coordination thread (the {@link Loop}) owns the state.
  */
 final class EphemeralRecord {
 
@@ -87,19 +88,19 @@ final class EphemeralRecord {
 
     /** Sends the next request that brings the store closer to the desired state. */
     void reconcile() {
-        StoreSession current = store.session();
+        StoreSession currentSession = store.session();
         if (requestPending) {
             reconcileRequested = true;
-        } else if (current != null) {
+        } else if (currentSession != null) {
             reconcileRequested = false;
-            if (current != session) {
-                session = current;
+            if (currentSession != session) {
+                session = currentSession;
                 existence = Existence.ABSENT; // The record of an earlier session expires with that session.
             }
             if (existence != Existence.ABSENT) {
-                read(current);
+                read(currentSession);
             } else if (desiredContent != null) {
-                create(current, desiredContent);
+                create(currentSession, desiredContent);
             }
         }
     }
@@ -113,64 +114,69 @@ final class EphemeralRecord {
         });
     }
 
-    private void read(StoreSession current) {
-        send(current.read(List.of(path)), read -> onRead(current, read));
+    private void read(StoreSession currentSession) {
+        send(currentSession.read(List.of(path)), read -> onRead(currentSession, read));
     }
 
-    private void onRead(StoreSession current, StoreResponse read) {
+    private void onRead(StoreSession currentSession, StoreResponse read) {
         StoreRecord found = read.recordAt(0);
         byte[] content = desiredContent;
         if (found == null && !read.isMissing(0)) {
             onFailure(read);
         } else if (found == null) {
-            onAbsent(current);
-        } else if (found.owner() != current.id()) {
-            onForeignRecord(current, found);
+            onAbsent(currentSession);
+        } else if (found.owner() != currentSession.id()) {
+            onForeignRecord(currentSession, found);
         } else if (content == null) {
-            write(current, StoreWrite.delete(path, found.version()));
+            write(currentSession, StoreWrite.delete(path, found.version()));
         } else if (Arrays.equals(content, found.value())) {
             onSettled(Existence.PRESENT);
         } else {
-            write(current, StoreWrite.set(path, content, found.version()));
+            write(currentSession, StoreWrite.set(path, content, found.version()));
         }
     }
 
-    private void onAbsent(StoreSession current) {
+    private void onAbsent(StoreSession currentSession) {
         if (desiredContent == null) {
             onSettled(Existence.ABSENT);
         } else {
-            create(current, desiredContent);
+            create(currentSession, desiredContent);
         }
     }
 
-    private void onForeignRecord(StoreSession current, StoreRecord found) {
+    private void onForeignRecord(StoreSession currentSession, StoreRecord found) {
         if (desiredContent != null && listener.mayReplace(found)) {
-            write(current, StoreWrite.delete(path, found.version()), StoreWrite.createEphemeral(path, desiredContent));
+            write(
+                    currentSession,
+                    StoreWrite.delete(path, found.version()),
+                    StoreWrite.createEphemeral(path, desiredContent));
         } else {
-            // The record belongs to another session and must stay, so this node has no record.
+            // The record belongs to another session and must stay, so this node has no record. UNKNOWN makes the
+            // next reconciliation read the record again.
             existence = desiredContent == null ? Existence.ABSENT : Existence.UNKNOWN;
         }
     }
 
-    private void create(StoreSession current, byte[] content) {
-        write(current, StoreWrite.createEphemeral(path, content));
+    private void create(StoreSession currentSession, byte[] content) {
+        write(currentSession, StoreWrite.createEphemeral(path, content));
     }
 
-    private void write(StoreSession current, StoreWrite... writes) {
+    private void write(StoreSession currentSession, StoreWrite... writes) {
         existence = Existence.UNKNOWN;
-        StoreWrite last = writes[writes.length - 1];
-        send(current.write(List.of(writes)), response -> onWritten(current, last, response));
+        StoreWrite lastWrite = writes[writes.length - 1];
+        send(currentSession.write(List.of(writes)), response -> onWritten(currentSession, lastWrite, response));
     }
 
-    private void onWritten(StoreSession current, StoreWrite last, StoreResponse response) {
+    private void onWritten(StoreSession currentSession, StoreWrite lastWrite, StoreResponse response) {
         switch (response.result()) {
-            case DONE -> onSettled(last.kind() == StoreWrite.WriteKind.DELETE ? Existence.ABSENT : Existence.PRESENT);
-            case EXISTS, VERSION_CONFLICT -> read(current);
+            case DONE ->
+                onSettled(lastWrite.kind() == StoreWrite.WriteKind.DELETE ? Existence.ABSENT : Existence.PRESENT);
+            case EXISTS, VERSION_CONFLICT -> read(currentSession);
             case MISSING -> {
-                if (last.kind() == StoreWrite.WriteKind.CREATE_EPHEMERAL) {
-                    createParents(current);
+                if (lastWrite.kind() == StoreWrite.WriteKind.CREATE_EPHEMERAL) {
+                    createParents(currentSession);
                 } else {
-                    read(current);
+                    read(currentSession);
                 }
             }
             case REFUSED, UNKNOWN, SESSION_ENDED -> onFailure(response);
@@ -178,20 +184,20 @@ final class EphemeralRecord {
     }
 
     /** Creates the parent records. Either the store was emptied, or the record that was to be replaced has disappeared. */
-    private void createParents(StoreSession current) {
-        send(current.createMissing(store.paths().persistent()), response -> {
+    private void createParents(StoreSession currentSession) {
+        send(currentSession.createMissing(store.paths().persistent()), response -> {
             if (response.isDone()) {
-                read(current);
+                read(currentSession);
             } else {
                 onFailure(response);
             }
         });
     }
 
-    private void onSettled(Existence now) {
-        existence = now;
+    private void onSettled(Existence newExistence) {
+        existence = newExistence;
         // A deleted record needs no second read, because only this session would create the record again.
-        if (reconcileRequested && (now == Existence.PRESENT || desiredContent != null)) {
+        if (reconcileRequested && (newExistence == Existence.PRESENT || desiredContent != null)) {
             reconcile();
         } else {
             listener.onReconciled();

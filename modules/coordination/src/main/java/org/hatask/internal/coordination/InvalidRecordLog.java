@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs a warning for records in the store that no node of this cluster has written. Each revision of a record is logged once. The total
- * rate is limited too, because a foreign writer could flood the log. This object's lock guards the state.
+ * Logs a warning for records in the coordination store that no node of this cluster can have written, for example after a manual edit or a
+ * write by another application. The nodes ignore or replace such records. Each revision of a record is logged once. The total rate is
+ * limited too, because a foreign writer could flood the log. This object's lock guards the state.
  */
 public final class InvalidRecordLog {
 
@@ -62,7 +63,7 @@ public final class InvalidRecordLog {
                     OneLine.of(problem));
         } else if (countInPeriod == MAX_PER_PERIOD + 1) {
             log.warn(
-                    "[{}] Many records in the coordination store were not written by this cluster, such as {}."
+                    "[{}] The coordination store has many invalid records, such as {}, which this cluster ignores or replaces."
                             + " Further warnings are suppressed for up to 10m. Find the client that writes them; for"
                             + " ZooKeeper, set ha.zookeeper.auth",
                     cluster,

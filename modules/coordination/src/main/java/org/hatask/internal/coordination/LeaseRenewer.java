@@ -7,11 +7,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains a lease for the mastership of the cluster or of partitions: follows the store's session, calls its {@link LeaseUser}
- * periodically, sends renewals and detects expiry. Each periodic call is a tick, and there are {@link #TICKS_PER_SESSION} ticks per
- * session timeout. The lease is the time for which the session is guaranteed to stay alive. Every acknowledged write extends the lease.
+ * Keeps a node's right to act as master alive. The store deletes a master's records when the master's session expires, so a node may only
+ * act as master while its session is guaranteed to be alive. That time is the lease, and every acknowledged write extends it.
  *
- * <p>The loop owns the state.
+ * <p>This class serves the mastership of the cluster or of partitions. It follows the store's session, calls its {@link LeaseUser}
+ * periodically, sends renewals and detects expiry. Each periodic call is a tick, and there are {@link #TICKS_PER_SESSION} ticks per session
+ * timeout.
+ *
+ * <p>The coordination thread (the {@link Loop}) owns the state.
  */
 public final class LeaseRenewer {
 
@@ -46,21 +49,21 @@ public final class LeaseRenewer {
 
     private final Store store;
     private final Loop loop;
-    private final LeaseUser client;
+    private final LeaseUser leaseUser;
     private RenewerState state = RenewerState.NEW;
     private @Nullable StoreSession session;
     private long startNanos;
     private long ticks;
     private int pendingRenewals;
 
-    public LeaseRenewer(Store store, LeaseUser client) {
+    public LeaseRenewer(Store store, LeaseUser leaseUser) {
         this.store = store;
         this.loop = store.loop();
-        this.client = client;
+        this.leaseUser = leaseUser;
         store.followSession(this::onConnected, this::endSession);
     }
 
-    /** Starts to call the client. Only the first call has an effect. */
+    /** Starts to call the {@link LeaseUser}. Only the first call has an effect. */
     public void start() {
         if (state != RenewerState.NEW) {
             return;
@@ -141,7 +144,7 @@ public final class LeaseRenewer {
     /** Treats the session as lost. */
     void endSession() {
         session = null;
-        client.onSessionLost();
+        leaseUser.onSessionLost();
     }
 
     private void onConnected(StoreSession current) {
@@ -152,7 +155,7 @@ public final class LeaseRenewer {
             endSession();
             session = current;
         }
-        client.onConnected(current);
+        leaseUser.onConnected(current);
     }
 
     private void tick() {
@@ -160,11 +163,11 @@ public final class LeaseRenewer {
             return;
         }
         StoreSession current = connectedSession();
-        // Scheduled first, so that an exception in the client does not stop the ticks.
+        // Scheduled first, so that an exception in the LeaseUser does not stop the ticks.
         Duration timeout = current == null ? store.sessionTimeout() : current.timeout();
         loop.schedule(timeout.dividedBy(TICKS_PER_SESSION), this::tick);
         if (current != null) {
-            client.onTick(current, ++ticks);
+            leaseUser.onTick(current, ++ticks);
         }
     }
 }

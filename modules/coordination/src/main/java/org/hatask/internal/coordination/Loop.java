@@ -11,8 +11,11 @@ import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single thread that runs all coordination work of a node, together with the clocks that this work uses. Tasks run one at a time in
- * submission order and must not block. The simulator provides its own implementation.
+ * The single thread that runs all coordination work of a node, together with the clocks that this work uses. State that only this thread
+ * uses needs no locks; comments say that the loop owns such state.
+ *
+ * <p>A task is any {@code Runnable} here, not an {@code @HaTask} method. Tasks run one at a time in submission order and must not block.
+ * The simulator provides its own implementation.
  */
 public interface Loop extends Executor, Supervised {
 
@@ -31,12 +34,12 @@ public interface Loop extends Executor, Supervised {
     /** Returns the wall-clock time. Never compare this time with the time of another node. */
     Instant now();
 
-    /** Runs the callback on this loop if the future completes normally. Reports an exception of either. */
+    /** Runs the callback on this loop if the future completes normally. Reports an exception of the future or the callback. */
     default <T extends @Nullable Object> void onResult(CompletableFuture<T> future, Consumer<T> callback) {
         future.thenAcceptAsync(callback, this).whenComplete(this::reportFailure);
     }
 
-    /** Runs the callback on this loop however the future completes. Reports an exception of either. */
+    /** Runs the callback on this loop however the future completes. Reports an exception of the future or the callback. */
     default <T extends @Nullable Object> void onCompletion(
             CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
         future.whenCompleteAsync(callback, this).whenComplete(this::reportFailure);

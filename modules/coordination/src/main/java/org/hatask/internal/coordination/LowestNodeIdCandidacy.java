@@ -11,20 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Elects the candidate with the lowest node id, unless an operator has appointed a node. A node creates its candidate record only when the
- * node could act as master immediately, so the previous master never hands over to a returning node that is not ready.
+ * Elects the candidate with the lowest node id, unless an operator has promoted (appointed) a node. A candidate announces itself with an
+ * ephemeral record, its candidate record, and each node reads the names of these records. A node creates its record only when the node
+ * could act as master immediately, so the previous master never hands over to a returning node that is not ready.
  */
 final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralRecord.RecordListener {
 
     private static final Logger log = LoggerFactory.getLogger(LowestNodeIdCandidacy.class);
-    private static final String PROBLEM = "election";
+    private static final String PROBLEM_KEY = "election";
     private static final int BACKOFF_IN_SESSIONS = 2;
     private static final byte[] EMPTY = {};
 
     /** Separates the id from the incarnation. Node ids never contain this character. */
     private static final char SEPARATOR = '~';
 
-    /** Backs off after being deposed. Otherwise an unreachable node with the lowest id is re-elected in a loop. */
+    /**
+     * Backs off after other nodes have deposed this node by deleting its records. Otherwise an unreachable node with the lowest id is
+     * re-elected again and again.
+     */
     private final ReelectionBackoff backoff;
 
     private final LeaseRenewer lease;
@@ -92,13 +96,13 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     ElectionDecision decide(boolean appointed) {
-        String smallest = lowestCandidateId();
-        if (!record.exists() || smallest == null) {
+        String lowestId = lowestCandidateId();
+        if (!record.exists() || lowestId == null) {
             return ElectionDecision.WAIT;
         }
-        return appointed || smallest.equals(id)
+        return appointed || lowestId.equals(id)
                 ? new Lead(MastershipConditions.ofCandidate(record.path()))
-                : new StepDown(smallest + " has a smaller id");
+                : new StepDown(lowestId + " has a smaller id");
     }
 
     private @Nullable String lowestCandidateId() {
@@ -115,12 +119,12 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     boolean isInFront() {
-        long before = candidates()
+        long lowerIdCount = candidates()
                 .filter(Node::mayBecomeMaster)
                 .map(Node::id)
                 .filter(other -> NodeIdOrder.INSTANCE.compare(other, id) < 0)
                 .count();
-        return before < CandidateQueue.FRONT_SIZE;
+        return lowerIdCount < CandidateQueue.FRONT_SIZE;
     }
 
     private static String name(Node node) {
@@ -180,7 +184,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
 
     @Override
     public void onReconciled() {
-        store.problems().clear(PROBLEM);
+        store.problems().clear(PROBLEM_KEY);
         changed.run();
     }
 
@@ -189,7 +193,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         String text =
                 "This node cannot enter the election: " + record.path() + " could not be created (" + response.detail()
                         + "); check the permissions of the parent record. This node cannot become master until then";
-        if (store.problems().show(PROBLEM, text)) {
+        if (store.problems().show(PROBLEM_KEY, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }
     }

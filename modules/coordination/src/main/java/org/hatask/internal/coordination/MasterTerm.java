@@ -1,7 +1,7 @@
 package org.hatask.internal.coordination;
 
 /**
- * A mastership that the store has committed.
+ * One period in which this node is master of the cluster, from the store's commit of the acquisition to the release or loss.
  *
  * @param epoch the epoch, which is the version of the epoch record
  * @param session the session that owns the master record

@@ -14,7 +14,16 @@ import org.hatask.internal.coordination.RecordCodec.LeaseRecord;
 import org.hatask.internal.coordination.RecordCodec.LeaseState;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the transactions that acquire, renew and release the mastership, and interprets their records. */
+/**
+ * Builds the transactions that acquire, renew and release the mastership, and interprets their records. They use four records of the store:
+ *
+ * <ul>
+ *   <li>The master record is ephemeral and exists while there is a master.
+ *   <li>The version of the epoch record is the epoch, so each write to that record starts a new epoch.
+ *   <li>The master rewrites the lease record with each heartbeat. That record outlives the master, and shows how the mastership ended.
+ *   <li>The history record lists the recent masters.
+ * </ul>
+ */
 record MasterTransactions(StorePaths paths) {
 
     private static final int MAX_HISTORY = 50;
@@ -46,6 +55,7 @@ record MasterTransactions(StorePaths paths) {
     /** Returns the writes of a heartbeat, which only succeeds while the master's records are unchanged. */
     List<StoreWrite> renewal(Node self, MasterTerm term) {
         List<StoreWrite> writes = new ArrayList<>(term.conditions().toKeep());
+        // A master record is never updated, so its version stays 0.
         writes.add(StoreWrite.check(paths.master(), 0));
         // The record of another master also has version 0, but every new master raises the epoch.
         writes.add(StoreWrite.check(paths.epoch(), (int) term.epoch()));

@@ -8,8 +8,10 @@ import org.hatask.internal.cluster.MasterChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the master record and the history, and publishes the master to the {@link ClusterState}. The cached record may be stale, so this
- * class reads the store before acting on a change. The loop owns the state; {@link #history()} is thread-safe.
+ * Watches the store's master record, which names the current master, and the history of masters, and publishes the master to the
+ * {@link ClusterState}. Also notifies the {@link MastershipHolder} when the mastership is free or this node has lost it. The cached record
+ * may be stale, so this class reads the store before acting on a change. The coordination thread (the {@link Loop}) owns the state;
+ * {@link #history()} is thread-safe.
  */
 final class MasterWatch {
 
@@ -60,12 +62,12 @@ final class MasterWatch {
         StoreRecord cached = cache.get(paths.master()).orElse(null);
         MasterTerm term = holder.term();
         if (term != null) {
-            checkOwn(term, cached);
+            checkOwnMastership(term, cached);
         } else if (cached == null) {
             state.setMaster(null);
             holder.tryAcquire();
         } else {
-            checkOther(session, cached);
+            checkOtherMaster(session, cached);
         }
         readHistoryIfIncomplete();
     }
@@ -74,8 +76,9 @@ final class MasterWatch {
      * Checks that the master record still belongs to this node. A renewal detects a deleted record but not a replaced one, which has the
      * same version. If the cached record belongs to another master, this method confirms that with the store.
      */
-    private void checkOwn(MasterTerm term, @Nullable StoreRecord cached) {
+    private void checkOwnMastership(MasterTerm term, @Nullable StoreRecord cached) {
         if (cached == null) {
+            // The cache may be stale. The renewal fails if the record is really gone.
             holder.renew();
         } else if (!belongsTo(term, cached)) {
             loop.onResult(term.session().read(List.of(paths.master())), read -> {
@@ -91,11 +94,12 @@ final class MasterWatch {
         return record.owner() == term.session().id() && MasterTransactions.epochOf(record) == term.epoch();
     }
 
-    private void checkOther(StoreSession session, StoreRecord cached) {
+    private void checkOtherMaster(StoreSession session, StoreRecord cached) {
         Optional<Master> master = RecordCodec.readMaster(cached.value());
         boolean known = master.isPresent() && master.get().equals(state.view().master());
-        boolean ours = MasterTransactions.belongsTo(cached, state.view().self()) || cached.owner() == session.id();
-        if (known && !ours) {
+        boolean isOwnRecord =
+                MasterTransactions.belongsTo(cached, state.view().self()) || cached.owner() == session.id();
+        if (known && !isOwnRecord) {
             return;
         }
         loop.onResult(session.read(List.of(paths.epoch(), paths.master())), read -> {
@@ -135,8 +139,8 @@ final class MasterWatch {
             state.setMaster(master.get());
             readHistoryIfIncomplete();
         }
-        boolean ours = MasterTransactions.belongsTo(found, state.view().self()) || found.owner() == session.id();
-        if (ours && holder.isLeftover(found, session)) {
+        boolean isOwnRecord = MasterTransactions.belongsTo(found, state.view().self()) || found.owner() == session.id();
+        if (isOwnRecord && holder.isLeftover(found, session)) {
             // The response to the record's creation or deletion was lost. No node can become master while the record
             // exists.
             loop.onResult(session.write(acquirer.removal(epoch, found)), removed -> refresh());

@@ -17,8 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries to make this node master. An attempt reads the store and, if there is no master, acquires the mastership with the next epoch in one
- * transaction. Also restores the epoch after the store has lost its data. The loop owns the state.
+ * Tries to make this node master, on behalf of the {@link MastershipHolder}. {@link MasterTransactions} describes the records. An attempt
+ * reads the store and, if there is no master, acquires the mastership with the next epoch in one transaction. The epoch must increase with
+ * every new master, so this class also restores the epoch after the store has lost its data. The coordination thread (the {@link Loop})
+ * owns the state.
  */
 final class MastershipAcquirer {
 
@@ -85,14 +87,14 @@ final class MastershipAcquirer {
      * Makes one attempt. The future never completes exceptionally.
      *
      * @param endedEpoch the last epoch that has ended on this node, which is never resumed
-     * @param isNew whether this process started less than a session timeout ago
+     * @param isNewProcess whether this process started less than a session timeout ago
      */
     CompletableFuture<AcquireResult> attempt(
-            StoreSession session, MastershipConditions conditions, long endedEpoch, boolean isNew) {
+            StoreSession session, MastershipConditions conditions, long endedEpoch, boolean isNewProcess) {
         CompletableFuture<@Nullable List<String>> witnesses = session.listChildren(paths.gone(), null);
         return session.read(List.of(paths.epoch(), paths.history(), paths.lease(), paths.master()))
                 .thenCombine(witnesses, (read, names) -> new AcquireContext(session, conditions, read, names))
-                .thenComposeAsync(context -> decide(context, endedEpoch, isNew), store.loop())
+                .thenComposeAsync(context -> decide(context, endedEpoch, isNewProcess), store.loop())
                 .exceptionally(this::retryLater);
     }
 
@@ -132,7 +134,7 @@ final class MastershipAcquirer {
             StoreResponse read,
             @Nullable List<String> witnesses) {}
 
-    private CompletableFuture<AcquireResult> decide(AcquireContext context, long endedEpoch, boolean isNew) {
+    private CompletableFuture<AcquireResult> decide(AcquireContext context, long endedEpoch, boolean isNewProcess) {
         StoreRecord epoch = context.read().recordAt(0);
         StoreRecord history = context.read().recordAt(1);
         StoreRecord lease = context.read().recordAt(2);
@@ -147,7 +149,7 @@ final class MastershipAcquirer {
             return restoreEpoch(context.session(), epoch.version());
         }
         if (mayHaveUnrecordedMaster(epoch, lease, endedEpoch)
-                || isNew && state.view().canAnotherNodeBecomeMaster() && diedAsNewMaster(epoch, lease)) {
+                || isNewProcess && state.view().canAnotherNodeBecomeMaster() && diedAsNewMaster(epoch, lease)) {
             return done(NotAcquired.NOT_NOW);
         }
         return acquire(context, epoch, history, lease);
@@ -181,12 +183,12 @@ final class MastershipAcquirer {
      */
     private boolean diedAsNewMaster(StoreRecord epoch, StoreRecord lease) {
         Node self = state.view().self();
-        Optional<RecordCodec.LeaseRecord> former = RecordCodec.readLease(lease.value())
+        Optional<RecordCodec.LeaseRecord> formerLease = RecordCodec.readLease(lease.value())
                 .filter(last ->
                         last.nodeId().equals(self.id()) && !last.incarnation().equals(self.incarnation()));
         // The epoch record was written at the promotion, and the lease record at the last heartbeat.
         Duration lasted = Duration.between(epoch.changedAt(), lease.changedAt());
-        boolean died = former.isPresent() && lasted.compareTo(store.sessionTimeout()) < 0;
+        boolean died = formerLease.isPresent() && lasted.compareTo(store.sessionTimeout()) < 0;
         if (died && !crashDelayLogged) {
             crashDelayLogged = true;
             log.info(
@@ -207,18 +209,19 @@ final class MastershipAcquirer {
     private CompletableFuture<AcquireResult> handleExistingMaster(
             AcquireContext context, StoreRecord epoch, StoreRecord master, long endedEpoch) {
         Optional<Master> record = RecordCodec.readMaster(master.value());
-        boolean ours = record.isPresent() && record.get().is(state.view().self());
+        boolean namesThisProcess =
+                record.isPresent() && record.get().is(state.view().self());
         boolean ownSession = master.owner() == context.session().id();
-        if (ours && ownSession) {
-            long number = record.get().epoch();
-            if (number == epoch.version() && number > endedEpoch) {
-                return done(
-                        new Acquired(new MasterTerm(number, context.session(), context.conditions()), record.get()));
+        if (namesThisProcess && ownSession) {
+            long recordedEpoch = record.get().epoch();
+            if (recordedEpoch == epoch.version() && recordedEpoch > endedEpoch) {
+                return done(new Acquired(
+                        new MasterTerm(recordedEpoch, context.session(), context.conditions()), record.get()));
             }
-        } else if (!ours && !ownSession && !isInvalidForLong(epoch, master)) {
+        } else if (!namesThisProcess && !ownSession && !isInvalidForLong(epoch, master)) {
             return done(NotAcquired.NOT_NOW);
         }
-        if (!ours) {
+        if (!namesThisProcess) {
             store.problems().logInvalidRecord(master, "was not written by a master of this cluster and is deleted");
         }
         return context.session()
@@ -260,7 +263,8 @@ final class MastershipAcquirer {
 
     /**
      * Raises the stored epoch and this node's last seen epoch to the higher of the two. This cannot wait for the next election, because all
-     * nodes that have seen the newest epoch may have stopped by then.
+     * nodes that have seen the newest epoch may have stopped by then. Completes with {@code TRY_AGAIN} when both are equal, which means
+     * that the store is ready.
      */
     private CompletableFuture<AcquireResult> compareEpochs(StoreSession session) {
         return session.read(List.of(paths.epoch()))
@@ -308,15 +312,16 @@ final class MastershipAcquirer {
     private CompletableFuture<AcquireResult> acquire(
             AcquireContext context, StoreRecord epoch, StoreRecord historyRecord, StoreRecord lastLease) {
         Node self = state.view().self();
-        Optional<RecordCodec.LeaseRecord> former = RecordCodec.readLease(lastLease.value());
+        Optional<RecordCodec.LeaseRecord> formerLease = RecordCodec.readLease(lastLease.value());
         List<String> names = context.witnesses() == null ? List.of() : context.witnesses();
-        String cause = former.map(last ->
+        String cause = formerLease
+                .map(last ->
                         MasterTransactions.causeAfter(last, self, DeadMasterRemover.witnesses(names, last.epoch())))
                 .orElse("first master");
         Instant now = store.loop().now();
         Master master = new Master(self.id(), self.incarnation(), epoch.version() + 1L, now, cause);
-        List<MasterChange> older = RecordCodec.readHistory(historyRecord.value());
-        List<MasterChange> history = MasterTransactions.append(older, MasterTransactions.change(master, null));
+        List<MasterChange> olderHistory = RecordCodec.readHistory(historyRecord.value());
+        List<MasterChange> history = MasterTransactions.append(olderHistory, MasterTransactions.change(master, null));
         MasterTerm term = new MasterTerm(master.epoch(), context.session(), context.conditions());
         List<StoreWrite> writes = transactions.acquisition(
                 context.conditions(), master, history, epoch.version(), historyRecord.version());
@@ -324,10 +329,11 @@ final class MastershipAcquirer {
                 .write(writes)
                 .thenComposeAsync(
                         response -> {
-                            if (response.isDone() && former.isPresent() && response.writtenAt() != null) {
+                            if (response.isDone() && formerLease.isPresent() && response.writtenAt() != null) {
                                 Duration gap = MasterTransactions.gap(lastLease.changedAt(), response.writtenAt());
-                                completeHistory(term, master, older, gap, historyRecord.version() + 1);
+                                completeHistory(term, master, olderHistory, gap, historyRecord.version() + 1);
                             }
+                            // The last write is the one to the lease record.
                             if (response.result() == ResultCode.REFUSED
                                     && response.failedIndex() == writes.size() - 1) {
                                 return replaceLease(term.session())
@@ -376,8 +382,9 @@ final class MastershipAcquirer {
     }
 
     /** Adds the gap to the history, because the store's time of the takeover is only known afterwards. A failure only loses the gap. */
-    private void completeHistory(MasterTerm term, Master master, List<MasterChange> older, Duration gap, int version) {
-        List<MasterChange> complete = MasterTransactions.append(older, MasterTransactions.change(master, gap));
+    private void completeHistory(
+            MasterTerm term, Master master, List<MasterChange> olderHistory, Duration gap, int version) {
+        List<MasterChange> complete = MasterTransactions.append(olderHistory, MasterTransactions.change(master, gap));
         var unused =
                 term.session().write(List.of(StoreWrite.set(paths.history(), RecordCodec.write(complete), version)));
     }

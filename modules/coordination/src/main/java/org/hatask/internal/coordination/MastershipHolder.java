@@ -20,22 +20,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node may
- * be master, and the {@link LeaseRenewer} provides the session and the periodic ticks. {@link ElectionPhase} shows the order of the
+ * The state machine that acquires, holds and releases the mastership of the cluster. The {@link Candidacy} decides whether this node may be
+ * master (may lead), and the {@link LeaseRenewer} provides the session and the periodic ticks. {@link ElectionPhase} shows the order of the
  * phases.
  *
- * <p>A node acquires the mastership in one transaction, which raises the epoch and fails if a master exists. The node counts as master
- * only while its lease is valid, so the node stops before the store lets another node start.
+ * <p>A node acquires the mastership in one transaction, which raises the epoch (the number of the mastership) and fails if a master exists.
+ * The node counts as master only while its lease is valid, that is, while its session with the store is guaranteed to be alive. The node
+ * therefore stops before the store lets another node start.
  *
- * <p>A result that arrives after its {@link MastershipState} was left is ignored, and the next step reads the store again. The loop owns
- * the state. The methods of {@link Mastership} are thread-safe.
+ * <p>A result that arrives after its {@link MastershipState} was left is ignored, and the next step reads the store again. The coordination
+ * thread (the {@link Loop}) owns the state. The methods of {@link Mastership} are thread-safe.
  */
 final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     private static final Logger log = LoggerFactory.getLogger(MastershipHolder.class);
-    private static final String PROBLEM = "mastership";
+    private static final String PROBLEM_KEY = "mastership";
 
-    /** The heartbeat interval of a candidate that will not be master soon. Its heartbeat only has to detect a deleted candidate record. */
+    /**
+     * The heartbeat interval, in ticks, of a candidate that will not be master soon. Its heartbeat only has to detect a deleted candidate
+     * record.
+     */
     private static final int TICKS_PER_DISTANT_HEARTBEAT = 60;
 
     private static final Duration RELEASE_WAIT = Duration.ofSeconds(3);
@@ -163,6 +167,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     @Override
     public void onTick(StoreSession session, long tick) {
         if (tick == LeaseRenewer.TICKS_PER_STANDBY_RENEWAL) {
+            // Runs only once, shortly after the start.
             acquirer.warmUp();
         }
         switch (state.phase) {
@@ -302,7 +307,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     private void lead(MasterTerm term, Master master) {
         state = new MastershipState(ElectionPhase.LEADING, term);
-        store.problems().clear(PROBLEM);
+        store.problems().clear(PROBLEM_KEY);
         cluster.setMaster(master);
         if (resignCause != null) {
             handOver(resignCause);
@@ -338,6 +343,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
             }
             case SESSION_ENDED -> lease.endSession();
             case MISSING, VERSION_CONFLICT -> {
+                // A renewal checks the conditions first, so a later index means that they hold.
                 boolean conditionsHold =
                         response.failedIndex() >= term.conditions().toKeep().size();
                 onDeposed(conditionsHold ? "the master record was deleted" : "the candidate record was deleted");
@@ -353,6 +359,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         }
     }
 
+    /** Ends the mastership, because another node has deleted or replaced the records of this node. */
     void onDeposed(String detail) {
         reset("was deposed: " + detail);
         candidacy.onDeposed();
@@ -464,7 +471,8 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
             }
         } catch (RuntimeException e) {
             log.error(
-                    "[{}] Unexpected error in the election; node {} re-enters the election",
+                    "[{}] Unexpected error in the election; node {} gives up the mastership, if it is master, and re-enters the"
+                            + " election. Report this stack trace if the error repeats",
                     store.cluster(),
                     nodeId(),
                     e);
@@ -475,7 +483,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private void reportRefusal(String consequence, String detail) {
         String text = "This node " + consequence + ", because " + store.name() + " refuses to write below "
                 + store.paths().root() + " (" + detail + "): check the permissions and quotas of these records";
-        if (store.problems().show(PROBLEM, text)) {
+        if (store.problems().show(PROBLEM_KEY, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }
     }

@@ -8,11 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies the {@link MastershipListener}: of a gain once the lease is valid, and of a loss no later than when the lease expires. The
- * loop owns the state.
+ * Notifies the {@link MastershipListener}: of a gain once the lease is valid, and of a loss no later than when the lease expires. The lease
+ * is the time for which this node's session is guaranteed to be alive; see {@link LeaseRenewer}. The coordination thread (the {@link Loop})
+ * owns the state.
  *
- * <p>Late acknowledgements can let the lease expire although the session survives. No other node can have been master in that time, so
- * the next successful renewal announces the same epoch again.
+ * <p>Late acknowledgements can let the lease expire although the session survives. No other node can have been master in that time, so the
+ * next successful renewal announces the same epoch again.
  */
 final class MastershipNotifier {
 
@@ -79,6 +80,10 @@ final class MastershipNotifier {
     }
 
     private void logFailure(Throwable error) {
-        log.error("[{}] A mastership listener failed; the election continues", store.cluster(), error);
+        log.error(
+                "[{}] HA Task failed to process a change of this node's mastership, so its work as master may not have"
+                        + " started or stopped. The election continues. Check /actuator/ha and report this stack trace",
+                store.cluster(),
+                error);
     }
 }

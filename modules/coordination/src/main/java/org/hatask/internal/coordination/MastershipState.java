@@ -20,7 +20,7 @@ final class MastershipState {
         UNPREPARED,
         /** The node creates missing records and restores epochs that the store has lost. */
         PREPARING,
-        /** The node waits until the candidacy allows leading and no other node is master. */
+        /** The node waits until the {@link Candidacy} allows it to be master and no other node is master. */
         WAITING,
         /** The node tries to become master. */
         ACQUIRING,

@@ -4,7 +4,7 @@ import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
-/** Elects the candidate that has waited longest in the store's queue, unless an operator has appointed a node. */
+/** Elects the node that has waited longest in the {@link CandidateQueue}, unless an operator has promoted (appointed) a node. */
 final class OldestCandidacy extends ElectedCandidacy {
 
     private final CandidateQueue queue;

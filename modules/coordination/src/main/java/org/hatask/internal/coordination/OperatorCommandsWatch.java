@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches the operator commands in {@code /assigned}. An unreadable record is ignored. An emptied record is restored from the cache, so that
- * a drained node stays drained and no node is promoted by accident. The loop owns the state.
+ * Caches the {@link OperatorCommands}, which all nodes follow, from the store's record {@code /assigned}. An unreadable record is ignored.
+ * A record that is empty after a data loss in the store is restored from the last known commands, so that a drained node stays drained and
+ * no node is promoted by accident. The coordination thread (the {@link Loop}) owns the state.
  */
 final class OperatorCommandsWatch {
 
@@ -30,6 +31,7 @@ final class OperatorCommandsWatch {
 
     /** Returns the write that stores the commands, on condition that the record still has their version. */
     static StoreWrite write(String path, OperatorCommands commands) {
+        // The store keeps the version, so the version in the content is always 0.
         return StoreWrite.set(path, RecordCodec.write(commands.withVersion(0)), commands.version());
     }
 
@@ -79,7 +81,8 @@ final class OperatorCommandsWatch {
         StoreSession current = store.session();
         if (current != null) {
             log.warn(
-                    "[{}] {} was emptied; restoring the operator commands from this node's cache",
+                    "[{}] The record {} in the coordination store has lost its content; this node restores the last known"
+                            + " promotion and drains. Check whether the store lost data or another client changed the record",
                     store.cluster(),
                     path);
             var unused = current.write(List.of(write(path, lastKnownCommands.withVersion(version))));

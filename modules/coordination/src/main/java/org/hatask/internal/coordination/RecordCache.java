@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A {@link Store.LocalCopy} with a lifecycle. The cache tolerates repeated calls of start and close, and reports whether loading has
- * finished. The loop owns the state.
+ * Keeps an up-to-date copy of records of the coordination store, so that reading them needs no request. Adds a lifecycle to
+ * {@link Store.LocalCopy}: the cache tolerates repeated calls of start and close, and reports whether loading has finished. The
+ * coordination thread (the {@link Loop}) owns the state.
  */
 public final class RecordCache {
 
@@ -20,17 +21,17 @@ public final class RecordCache {
     private CacheState state = CacheState.NEW;
 
     /**
-     * @param children whether to cache the records directly below the path instead of the record at the path
-     * @param changed called on the loop when loading has finished, and after every change, even during loading
+     * @param cacheChildren whether to cache the records directly below the path instead of the record at the path
+     * @param onChanged called on the loop when loading has finished, and after every change, even during loading
      */
-    public RecordCache(Store store, String path, boolean children, Runnable changed) {
-        this.copy = store.localCopy(path, children, () -> onLoaded(changed), changed);
+    public RecordCache(Store store, String path, boolean cacheChildren, Runnable onChanged) {
+        this.copy = store.localCopy(path, cacheChildren, () -> onLoaded(onChanged), onChanged);
     }
 
-    private void onLoaded(Runnable changed) {
+    private void onLoaded(Runnable onChanged) {
         if (state == CacheState.LOADING) {
             state = CacheState.LOADED;
-            changed.run();
+            onChanged.run();
         }
     }
 
@@ -41,6 +42,7 @@ public final class RecordCache {
         }
     }
 
+    /** Returns whether {@link #start()} would have no effect, because the cache was already started or closed. */
     public boolean isStarted() {
         return state != CacheState.NEW;
     }

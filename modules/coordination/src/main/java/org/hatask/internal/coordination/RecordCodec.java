@@ -31,8 +31,9 @@ import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes the store's records as JSON with ISO-8601 instants. Unknown fields are ignored, so that different versions can run
- * together. Any client may have written a record, so invalid content gives an empty result and never an exception.
+ * Reads and writes the content of the coordination store's records (see {@link StorePaths}) as JSON with ISO-8601 instants. Unknown fields
+ * are ignored, so that different versions of HA Task can run together. Any client may have written a record, so invalid content gives an
+ * empty result and never an exception.
  */
 public final class RecordCodec {
 
@@ -65,7 +66,7 @@ public final class RecordCodec {
     private RecordCodec() {}
 
     /**
-     * The content of {@code /lease}.
+     * The content of {@code /lease}, which the master rewrites with each heartbeat. The next master reads how the mastership ended.
      *
      * @param nodeId the current or last master
      * @param incarnation the master's incarnation

@@ -7,7 +7,11 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link CandidateQueue} of ephemeral records, ordered by creation. The loop owns the state. */
+/**
+ * A {@link CandidateQueue} for stores without a queue of their own. Each candidate creates an ephemeral record, which disappears with the
+ * candidate's session. The records are never updated, so their revisions give the order of arrival. The coordination thread (the
+ * {@link Loop}) owns the state.
+ */
 public final class RecordQueue implements CandidateQueue {
 
     private static final byte[] EMPTY = {};
@@ -16,31 +20,34 @@ public final class RecordQueue implements CandidateQueue {
     private final Store store;
     private final RecordCache cache;
     private final String prefix;
-    private final Runnable changed;
+    private final Runnable onChanged;
+    /** The records of this node's earlier entries, until their deletion is confirmed. */
     private final List<EphemeralRecord> formerRecords = new ArrayList<>();
+
     private @Nullable EphemeralRecord ownRecord;
     private int entryCount;
 
-    public RecordQueue(Store store, ClusterState state, Runnable changed) {
+    public RecordQueue(Store store, ClusterState state, Runnable onChanged) {
         this.store = store;
-        this.changed = changed;
+        this.onChanged = onChanged;
         Node self = state.view().self();
         this.prefix = store.paths().election() + "/" + self.id() + SEPARATOR + self.incarnation() + SEPARATOR;
-        this.cache = new RecordCache(store, store.paths().election(), true, changed);
+        this.cache = new RecordCache(store, store.paths().election(), true, onChanged);
     }
 
     @Override
     public void enter() {
         leave();
         cache.start();
-        EphemeralRecord fresh = new EphemeralRecord(store, prefix + ++entryCount, new EphemeralRecord.RecordListener() {
-            @Override
-            public void onReconciled() {
-                changed.run();
-            }
-        });
-        ownRecord = fresh;
-        fresh.setDesired(EMPTY);
+        EphemeralRecord newRecord =
+                new EphemeralRecord(store, prefix + ++entryCount, new EphemeralRecord.RecordListener() {
+                    @Override
+                    public void onReconciled() {
+                        onChanged.run();
+                    }
+                });
+        ownRecord = newRecord;
+        newRecord.setDesired(EMPTY);
     }
 
     @Override
@@ -64,7 +71,7 @@ public final class RecordQueue implements CandidateQueue {
         return position() < FRONT_SIZE;
     }
 
-    /** Returns the number of candidates that precede this node, or -1 if the position is unknown. */
+    /** Returns the number of candidates that precede this node, or -1 if the position is unknown, which counts as in front. */
     private int position() {
         String own = path();
         List<String> all = cache.all().stream()

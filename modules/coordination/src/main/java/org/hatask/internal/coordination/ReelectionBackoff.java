@@ -3,8 +3,9 @@ package org.hatask.internal.coordination;
 import java.time.Duration;
 
 /**
- * Tracks how long a node that was deposed while alive stays out of the election. The time doubles if the node is deposed again within the
- * length of the last backoff after that backoff has ended. Not thread-safe.
+ * Tracks how long a living node stays out of the election after other nodes have deposed it as unreachable; see {@link DeadMasterRemover}.
+ * Otherwise the node would be elected and deposed again and again. The backoff doubles if the node is deposed again soon: after a backoff
+ * of 10s, within 10s of its end. Not thread-safe.
  */
 final class ReelectionBackoff {
 
@@ -19,8 +20,8 @@ final class ReelectionBackoff {
     }
 
     void onDeposed(long nowNanos) {
-        boolean again = !lastBackoff.isZero() && nowNanos - endNanos < lastBackoff.toNanos();
-        Duration next = again ? lastBackoff.multipliedBy(2) : firstBackoff;
+        boolean deposedAgainSoon = !lastBackoff.isZero() && nowNanos - endNanos < lastBackoff.toNanos();
+        Duration next = deposedAgainSoon ? lastBackoff.multipliedBy(2) : firstBackoff;
         lastBackoff = next.compareTo(MAX_BACKOFF) < 0 ? next : MAX_BACKOFF;
         endNanos = nowNanos + lastBackoff.toNanos();
     }

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Allows one request at a time. The next request is allowed when the previous one has completed, normally or exceptionally. The loop owns
- * the state.
+ * Allows one request to the store at a time, so that a check which runs often does not send the same write twice. The next request is
+ * allowed when the previous one has completed, normally or exceptionally. The coordination thread (the {@link Loop}) owns the state.
  */
 public final class SingleFlight {
 

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Loop} on one daemon thread at a time. A task that throws is logged, and later tasks still run. After an {@link Error}
- * {@link #check()} fails, because the state that the loop owns may be half updated. After {@link #close()} tasks are dropped, because
- * callbacks may come late.
+ * A {@link Loop} on one daemon thread, which ends when idle and is replaced on demand. A task that throws is logged, and later tasks still
+ * run. After an {@link Error}, the supervisor's {@link #check()} fails, because the state that the loop owns may be half updated. After
+ * {@link #close()} tasks are dropped, because callbacks may come late.
  */
 public final class SingleThreadLoop implements Loop, AutoCloseable {
 
@@ -27,8 +27,8 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
     private final ScheduledThreadPoolExecutor executor;
-    private final FirstError error;
-    /** The message for a stall. Built in advance, because the cause may be a heap that stays exhausted. */
+    private final FirstError firstError;
+    /** The message for a stall, with one check per second. Built in advance, because the cause may be a heap that stays exhausted. */
     private final String stallMessage;
 
     // Written by the loop.
@@ -41,7 +41,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     private int stalledChecks;
 
     public SingleThreadLoop(String name) {
-        error = new FirstError("thread " + name);
+        firstError = new FirstError("thread " + name);
         stallMessage = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
         ThreadFactory threads = task -> EngineThreads.create(name, task);
         executor = new GuardedScheduler(1, threads) {
@@ -59,7 +59,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
             @Override
             protected void failed(Throwable failure) {
-                error.report(failure);
+                firstError.report(failure);
             }
         };
         // Some loops are idle for days, so the thread may time out. The thread stays alive while a task is scheduled.
@@ -122,7 +122,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
 
     @Override
     public void reportFailure(@Nullable Object result, @Nullable Throwable failure) {
-        error.report(failure);
+        firstError.report(failure);
     }
 
     /** Fails after an {@link Error}, and when a task is due but none has finished for {@link #STALL_CHECKS} checks. */
@@ -131,7 +131,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
         long now = finishedTasks;
         stalledChecks = now == finishedAtLastCheck && isTaskDue() ? stalledChecks + 1 : 0;
         finishedAtLastCheck = now;
-        return stalledChecks >= STALL_CHECKS ? stallMessage : error.check();
+        return stalledChecks >= STALL_CHECKS ? stallMessage : firstError.check();
     }
 
     private boolean isTaskDue() {

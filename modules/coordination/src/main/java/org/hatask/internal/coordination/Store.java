@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The interface between the coordination logic and a coordination store, such as ZooKeeper or a database. A store provides versioned
- * records at paths, atomic conditional writes, sessions with ephemeral records, and change notifications. All other logic is shared, so the
- * cluster behaves the same with every store.
+ * records at paths, atomic conditional writes, sessions with ephemeral records, and change notifications. An ephemeral record is deleted
+ * when the {@link StoreSession} that created it ends. Membership and election are built on these features and are shared, so the cluster
+ * behaves the same with every store. Durable tasks are not kept here, but in the task store.
  *
  * <p>Thread-safe. Callbacks run on any thread unless a method specifies otherwise. Responses are futures, which callers continue on the
  * {@link #loop()}.
@@ -32,7 +33,10 @@ public interface Store {
     /** Returns the requested time for which a session survives after its last heartbeat. */
     Duration sessionTimeout();
 
-    /** Returns the delay after an acknowledged write before a second write can confirm the lease; zero if one write is enough. */
+    /**
+     * Returns the delay after an acknowledged write before a second write can confirm the lease ({@link StoreSession#hasValidLease()});
+     * zero if one write is enough.
+     */
     Duration confirmationDelay();
 
     /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */

@@ -22,11 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes operator commands as a compare-and-set on {@code /assigned}. The receiving node only stores the command, on condition that the
- * master has not changed. The affected nodes act on the stored command, and the resulting master records the result. A command therefore
- * survives the receiving node.
+ * Executes operator commands (promote, demote, drain, resume) as a compare-and-set on the store's record {@code /assigned}, which holds the
+ * {@link OperatorCommands}. {@link CommandRules} decides whether a command is allowed. The receiving node only stores the command, on
+ * condition that the master has not changed. The affected nodes act on the stored command, and the resulting master records the result. A
+ * command therefore survives the receiving node.
  *
- * <p>The public methods are thread-safe; the work runs on the loop.
+ * <p>The public methods are thread-safe; the work runs on the coordination thread (the {@link Loop}).
  */
 public final class StoreCommandHandler implements CommandHandler {
 
@@ -195,7 +196,10 @@ public final class StoreCommandHandler implements CommandHandler {
             return action.kind() == CommandKind.PROMOTE || action.kind() == CommandKind.DEMOTE;
         }
 
-        /** Retries if only results were recorded meanwhile. Another command or another master may change the operator's intent. */
+        /**
+         * Retries if only results were recorded meanwhile. Refuses after another command or a change of the master, because the operator
+         * decided on the earlier state.
+         */
         private void onConflict(StoredCommands before, @Nullable StoredCommands now) {
             boolean unchanged = now != null
                     && now.epoch() == before.epoch()
@@ -263,7 +267,8 @@ public final class StoreCommandHandler implements CommandHandler {
         String result = self + " is master of epoch " + epoch + ".";
         updateUnderWay(
                 action -> isDone(action, self) ? action.withResult(CommandResult.DONE, result, loop.now()) : action);
-        // Wait, because a promoted node that has only lost its session returns and takes over.
+        // Fail the promotion of a node that has left only after a delay, because a node that has merely lost its
+        // session returns and takes over.
         loop.schedule(
                 store.sessionTimeout(),
                 () -> updateUnderWay(action -> isMasterOf(epoch) && hasLeft(action)

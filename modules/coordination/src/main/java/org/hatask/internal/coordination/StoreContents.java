@@ -12,7 +12,8 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of all records of a cluster, for stores that keep the records as one unit. The records are few and small. Immutable.
+ * A snapshot of all records of a cluster, for the implementations of {@link Store} that keep the records as one unit, such as a database or
+ * memory. Gives them the transaction rules of ZooKeeper. The records are few and small. Immutable.
  *
  * @param revision increases with every change
  */
@@ -93,6 +94,7 @@ public record StoreContents(long revision, SortedMap<String, StoreRecord> record
                     if (write.version() == StoreWrite.ANY_VERSION
                             && before != null
                             && Arrays.equals(before.value(), value)) {
+                        // A heartbeat only updates the time. The revision stays, so that no watcher is notified.
                         touched = true;
                         after.put(path, new StoreRecord(path, value, before.version(), owner, before.revision(), at));
                         continue;

@@ -13,8 +13,9 @@ import org.hatask.internal.cluster.MastershipListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link MasterElection} on a {@link Store}. Combines a {@link MastershipHolder} with a {@link DeadMasterRemover}. Nodes that are not
- * eligible, accept no tasks or are drained only watch the master.
+ * The {@link MasterElection} on a {@link Store}. Combines a {@link MastershipHolder}, which acquires and holds the mastership, with a
+ * {@link DeadMasterRemover}, which speeds up the takeover after a crash. The master acts only while its session with the store is
+ * guaranteed to be alive; that time is its lease. Nodes that are not eligible, accept no tasks or are drained only watch the master.
  *
  * <ul>
  *   <li>If the master is killed, another node takes over after the session timeout, or as soon as enough nodes report the death.

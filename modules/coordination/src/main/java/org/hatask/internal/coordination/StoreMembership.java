@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Membership} on a {@link Store}, in which each member owns an ephemeral record. The loop owns the state, and writes this node's
- * record and the members in the {@link ClusterState}.
+ * The {@link Membership} on a {@link Store}, in which each member owns an ephemeral record: a record that the store deletes when the
+ * member's session ends. This class writes the record of this node, and publishes all members and the operator commands to the
+ * {@link ClusterState}. The coordination thread (the {@link Loop}) owns the state.
  *
  * <p>During a store outage the last known members stay in the view. After a reconnection, a missing member is removed only after one
  * session timeout, because the other nodes have to reconnect too. Without an interruption, a missing member is removed immediately. If this
@@ -28,16 +29,16 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private static final Logger log = LoggerFactory.getLogger(StoreMembership.class);
     private static final Duration LEAVE_WAIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
-    private static final String PROBLEM = "membership";
+    private static final String ID_CONFLICT_PROBLEM = "membership";
     private static final String ACCESS_PROBLEM = "access";
 
     private final Store store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
-    private final RecordCache cache;
+    private final RecordCache memberCache;
     private final OperatorCommandsWatch commandsWatch;
-    private final EphemeralRecord record;
+    private final EphemeralRecord ownRecord;
 
     /** Set on the store's thread, before any event of the next connection becomes visible. */
     private volatile boolean connectionInterrupted = true;
@@ -68,9 +69,9 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             throw new IllegalArgumentException(
                     "ha.node.id is '" + id + "': the id must not be empty, '.' or '..', and must not contain a slash");
         }
-        this.cache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
+        this.memberCache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
         this.commandsWatch = new OperatorCommandsWatch(store, this::recomputeSoon);
-        this.record = new EphemeralRecord(store, paths.member(id), this);
+        this.ownRecord = new EphemeralRecord(store, paths.member(id), this);
         store.addListener(new Store.SessionListener() {
             @Override
             public void onConnected(StoreSession session) {
@@ -105,7 +106,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             loop.schedule(store.sessionTimeout(), this::tick);
             commandsWatch.read();
             recompute();
-            record.reconcile();
+            ownRecord.reconcile();
         }
     }
 
@@ -113,20 +114,19 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         if (!started || closed) {
             return;
         }
-        if (cache.isStarted()) {
+        if (memberCache.isStarted()) {
             graceEnd = loop.nanoTime() + current.timeout().toNanos();
             loop.schedule(current.timeout(), this::recompute);
         }
         connectionInterrupted = false;
         if (store.session() != current) {
-            connectionInterrupted =
-                    true; // The connection was interrupted again. A store clears the session before notifying
-            // listeners.
+            // The connection was interrupted again. A store clears the session before notifying listeners.
+            connectionInterrupted = true;
         }
         loop.onResult(current.createMissing(paths.persistent()), response -> {
             reportAccess(store, response);
             if (response.isDone()) {
-                cache.start();
+                memberCache.start();
                 commandsWatch.start();
             }
             writeOwnRecord();
@@ -157,7 +157,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     /** Writes the current description of this node to the member record. */
     private void writeOwnRecord() {
         if (started && !closed && leaveCompletion == null) {
-            record.setDesired(RecordCodec.write(state.view().self().undrained()));
+            ownRecord.setDesired(RecordCodec.write(state.view().self().undrained()));
         }
     }
 
@@ -188,7 +188,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
                 .orElse("a record that cannot be read");
         String text = "Node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
                 + " does not join; set ha.node.id to a unique name, or stop the other node";
-        store.problems().show(PROBLEM, text);
+        store.problems().show(ID_CONFLICT_PROBLEM, text);
         if (found.revision() != loggedConflictRevision) {
             loggedConflictRevision = found.revision();
             log.error("[{}] {}", store.cluster(), text);
@@ -199,7 +199,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     public void onReconciled() {
         CompletableFuture<Void> left = leaveCompletion;
         if (left == null) {
-            store.problems().clear(PROBLEM);
+            store.problems().clear(ID_CONFLICT_PROBLEM);
             store.problems().clear(ACCESS_PROBLEM);
             everJoined = true;
             recomputeSoon();
@@ -225,12 +225,12 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     /** Publishes the members from the cache, and keeps missing members that may still be reconnecting. */
     private void recompute() {
         recomputeQueued = false;
-        if (!cache.isLoaded() || !commandsWatch.isLoaded() || closed) {
+        if (!memberCache.isLoaded() || !commandsWatch.isLoaded() || closed) {
             return;
         }
         Map<String, Node> members = new TreeMap<>();
         Set<String> seen = new HashSet<>();
-        for (StoreRecord entry : cache.all()) {
+        for (StoreRecord entry : memberCache.all()) {
             seen.add(entry.path());
             read(entry).ifPresent(node -> members.put(node.id(), node));
         }
@@ -255,9 +255,10 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     /** Repairs this node's record if the record was deleted or overwritten, or if a conflicting record has disappeared. */
     private void repairOwnRecord() {
         Node self = state.view().self().undrained();
-        Optional<Node> own = cache.get(record.path()).flatMap(entry -> RecordCodec.readNode(entry.value()));
-        if (own.isEmpty() || !own.get().equals(self)) {
-            record.reconcile();
+        Optional<Node> storedSelf =
+                memberCache.get(ownRecord.path()).flatMap(entry -> RecordCodec.readNode(entry.value()));
+        if (storedSelf.isEmpty() || !storedSelf.get().equals(self)) {
+            ownRecord.reconcile();
         }
     }
 
@@ -278,8 +279,8 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         loop.execute(() -> {
             if (leaveCompletion == null) {
                 leaveCompletion = left;
-                record.setDesired(null);
-                if (record.isAbsent()) {
+                ownRecord.setDesired(null);
+                if (ownRecord.isAbsent()) {
                     left.complete(null);
                 }
             } else {
@@ -298,7 +299,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         loop.executeAndWait(
                 () -> {
                     closed = true;
-                    cache.close();
+                    memberCache.close();
                     commandsWatch.close();
                 },
                 CLOSE_WAIT);

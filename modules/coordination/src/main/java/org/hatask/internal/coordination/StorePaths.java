@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.hatask.internal.cluster.Assignment;
 
-/** The paths of a cluster's records in the store. The paths are absolute, so they are the same in external tools. */
+/** The paths of a cluster's records in the coordination {@link Store}. The paths are absolute, so they are the same in external tools. */
 public final class StorePaths {
 
     /** The parent of the records of all clusters. */
     public static final String SHARED = "/ha";
 
-    private static final Pattern NAME = Pattern.compile("[!-~&&[^/]]{3,500}");
+    private static final Pattern CANDIDATE_NAME = Pattern.compile("[!-~&&[^/]]{3,500}");
 
     private final String root;
 
@@ -30,7 +30,7 @@ public final class StorePaths {
         return members() + "/" + nodeId;
     }
 
-    /** Returns the parent of the candidate records. */
+    /** Returns the parent of the candidate records, with which nodes enter the election. */
     public String election() {
         return root + "/election";
     }
@@ -39,7 +39,7 @@ public final class StorePaths {
     boolean isCandidate(String path) {
         String parent = election() + "/";
         return path.startsWith(parent)
-                && NAME.matcher(path.substring(parent.length())).matches();
+                && CANDIDATE_NAME.matcher(path.substring(parent.length())).matches();
     }
 
     public String master() {
@@ -90,7 +90,7 @@ public final class StorePaths {
         return leaders() + "/" + leader;
     }
 
-    /** Returns the record of the admitted versions' declarations. Each admitted session owns a child record. */
+    /** Returns the record of the task declarations of each application version. Each admitted session owns a child record. */
     public String declarations() {
         return root + "/declarations";
     }

@@ -7,8 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A session with the {@link Store}. The session expires if the store receives no heartbeat for the timeout, and the store then deletes the
- * session's ephemeral records. Requests are executed in submission order and are never retried, so each response reports either the real
- * outcome or that the outcome is unknown. Thread-safe; futures complete on the store's thread.
+ * session's ephemeral records. The lease is the time for which the session is guaranteed to stay alive; a node acts as master only during
+ * that time.
+ *
+ * <p>Requests are executed in submission order and are never retried, so each response reports either the real outcome or that the outcome
+ * is unknown. Thread-safe; futures complete on the store's thread.
  */
 public interface StoreSession {
 

@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers an {@link Error} that interrupted a step of a state machine. The state may be half updated and no later step is certain to
- * repair the state, so the component has failed permanently. Thread-safe.
+ * repair the state, so the component has failed permanently. {@link #check()} reports that to the {@link Supervisor}. Thread-safe.
  */
 public final class FirstError implements Supervised {
 
-    private final String part;
+    private final String componentName;
     private volatile @Nullable Throwable error;
 
-    /** @param part the name of the component in the failure message, such as {@code thread ha-coordination} */
-    public FirstError(String part) {
-        this.part = part;
+    /** @param componentName the name of the component in the failure message, such as {@code thread ha-coordination} */
+    public FirstError(String componentName) {
+        this.componentName = componentName;
     }
 
     /** Returns whether the failure of a task or a future is an {@link Error}. */
@@ -41,6 +41,6 @@ public final class FirstError implements Supervised {
     @Override
     public @Nullable String check() {
         Throwable first = error;
-        return first == null ? null : part + " was interrupted by " + first;
+        return first == null ? null : componentName + " was interrupted by " + first;
     }
 }

@@ -9,15 +9,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scheduler for the engine's timers and loops. Unlike the superclass, this scheduler logs every exception of a {@link Runnable} and
- * keeps running a periodic task that has thrown. The scheduler also pauses while the heap is exhausted (see {@link HeapGuard}), and
- * replaces a thread that died during the exhaustion.
+ * The scheduler for HA Task's own timers and event loops, which must not stop silently. Unlike the superclass, this scheduler logs every
+ * exception of a {@link Runnable} and keeps running a periodic task that has thrown. The scheduler also pauses while the heap is exhausted
+ * (see {@link HeapGuard}), and replaces a thread that died during the exhaustion.
  */
 public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
     private static final Logger log = LoggerFactory.getLogger(GuardedScheduler.class);
 
-    /** Bounded, because waiting for the heap does not help if the operating system refuses a thread. */
+    /**
+     * How often to try to start a thread or to queue a task. Bounded, because waiting for the heap does not help if the operating system
+     * refuses a thread.
+     */
     private static final int TRIES = 3;
 
     @SuppressWarnings("this-escape") // The factory is not called before the first task is submitted.
@@ -26,7 +29,7 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         setThreadFactory(worker -> factory.newThread(() -> runWorker(worker)));
     }
 
-    /** Runs a worker and replaces a worker that dies. The superclass tries only once, which fails on a full heap. */
+    /** Runs the work of a pool thread, and replaces the thread if it dies. The superclass tries only once, which fails on a full heap. */
     private void runWorker(Runnable worker) {
         try {
             worker.run();
@@ -64,7 +67,10 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         }
     }
 
-    /** Makes the task run at most once. A schedule call that failed to start a thread has already queued the task. */
+    /**
+     * Makes the task run at most once. A schedule call that failed to start a thread has already queued the task, so the retry queues it
+     * twice.
+     */
     private Runnable once(Runnable task) {
         AtomicBoolean started = new AtomicBoolean();
         return () -> {

@@ -5,8 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can occur at any allocation and leave state half updated, whereas the
- * engine is designed to survive pauses. Engine threads therefore call {@link #awaitAvailable()} before each step.
+ * Turns an exhausted heap into a pause. An {@link OutOfMemoryError} can occur at any allocation and leave state half updated, whereas HA
+ * Task is designed to survive pauses, such as a long garbage collection. HA Task's own threads, the engine threads, therefore call
+ * {@link #awaitAvailable()} before each step.
  *
  * <p>The JVM clears soft references before throwing an {@code OutOfMemoryError}. A softly referenced reserve therefore signals the
  * shortage, and the freed memory lets the running steps finish. The state is static because a JVM has one heap. Thread-safe.
@@ -51,7 +52,10 @@ public final class HeapGuard {
         return reserve.get() != null || restoreReserve();
     }
 
-    /** Returns how often the heap was exhausted and has recovered. Library threads, which do not pause, may have lost work each time. */
+    /**
+     * Returns how often the heap was exhausted and has recovered. The threads of other libraries, which do not pause, may have lost work
+     * each time.
+     */
     public static int exhaustions() {
         return exhaustions;
     }

@@ -10,10 +10,12 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Checks the parts of one node's engine. When a part has failed permanently, the node leaves the cluster and reports the liveness state
+ * Checks the parts of one node's engine, which are HA Task's own threads and state machines. A node with a dead part could otherwise stay
+ * master without doing any work. When a part has failed permanently, the node leaves the cluster and reports Spring Boot's liveness state
  * BROKEN, so that other nodes take over and the platform restarts the process.
  *
- * <p>The supervisor's thread owns the state. That thread is a plain thread whose loop allocates nothing and repeats a step that throws.
+ * <p>The supervisor's thread owns the state. To survive an exhausted heap, that thread uses no executor, allocates nothing while all parts
+ * work, and repeats a step that throws.
  */
 public final class Supervisor implements SmartLifecycle {
 
@@ -35,7 +37,7 @@ public final class Supervisor implements SmartLifecycle {
     private volatile @Nullable Thread thread;
     private volatile @Nullable EngineFailure failure;
     private boolean leaving;
-    private int exhaustions = HeapGuard.exhaustions();
+    private int loggedExhaustions = HeapGuard.exhaustions();
 
     /**
      * @param leave gives up masterships, leases and the membership; called once, on a thread of its own, and may block
@@ -75,8 +77,8 @@ public final class Supervisor implements SmartLifecycle {
     }
 
     private void supervise() {
-        if (HeapGuard.isAvailable() && exhaustions != HeapGuard.exhaustions()) {
-            exhaustions = HeapGuard.exhaustions();
+        if (HeapGuard.isAvailable() && loggedExhaustions != HeapGuard.exhaustions()) {
+            loggedExhaustions = HeapGuard.exhaustions();
             log.warn(
                     "The heap was exhausted. HA Task paused and now resumes. Find the code that filled the heap, or raise -Xmx");
         }

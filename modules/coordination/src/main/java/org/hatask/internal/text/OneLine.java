@@ -24,10 +24,10 @@ public final class OneLine {
     }
 
     /** Replaces each control character with a space, and shortens a longer text with an ellipsis. */
-    public static String of(String text, int longest) {
-        boolean isLong = text.length() > longest;
-        StringBuilder clean = new StringBuilder(Math.min(text.length(), longest));
-        for (int i = 0; i < (isLong ? longest - 1 : text.length()); i++) {
+    public static String of(String text, int maxLength) {
+        boolean isLong = text.length() > maxLength;
+        StringBuilder clean = new StringBuilder(Math.min(text.length(), maxLength));
+        for (int i = 0; i < (isLong ? maxLength - 1 : text.length()); i++) {
             char c = text.charAt(i);
             clean.append(isText(c) ? c : ' ');
         }

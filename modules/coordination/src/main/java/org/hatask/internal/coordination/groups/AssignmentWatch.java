@@ -25,7 +25,11 @@ import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 
-/** Caches the newest {@link Assignment} and the registered candidates, and writes the next assignment. The loop owns the state. */
+/**
+ * Caches the newest {@link Assignment}, which names the master of every partition, and writes the next assignment. Also caches the
+ * candidates: the nodes that have a {@link Registration} as possible masters of partitions, each identified by a {@link Leader}. The
+ * coordination thread (the {@link Loop}) owns the state.
+ */
 final class AssignmentWatch {
 
     private static final Duration RESTORE_PAUSE = Duration.ofMillis(100);
@@ -35,7 +39,7 @@ final class AssignmentWatch {
     private final StorePaths paths;
     private final ClusterState state;
     private final Runnable assignmentChanged;
-    private final RecordCache record;
+    private final RecordCache assignmentCache;
     private final RecordCache registrations;
     private final SingleFlight restoreWrite;
     private Assignment currentAssignment = Assignment.NONE;
@@ -51,16 +55,16 @@ final class AssignmentWatch {
         this.state = state;
         this.assignmentChanged = assignmentChanged;
         this.restoreWrite = new SingleFlight(loop);
-        this.record = new RecordCache(store, paths.groups(), false, this::refresh);
+        this.assignmentCache = new RecordCache(store, paths.groups(), false, this::refresh);
         this.registrations = new RecordCache(store, paths.leaders(), true, candidatesChanged);
     }
 
     /** Creates missing records and starts the caches, unless they are started already. */
     void start(StoreSession session) {
-        if (!record.isStarted()) {
+        if (!assignmentCache.isStarted()) {
             loop.onResult(session.createMissing(paths.persistent()), created -> {
                 if (created.isDone()) {
-                    record.start();
+                    assignmentCache.start();
                     registrations.start();
                 }
             });
@@ -68,7 +72,7 @@ final class AssignmentWatch {
     }
 
     void close() {
-        record.close();
+        assignmentCache.close();
         registrations.close();
     }
 
@@ -78,6 +82,7 @@ final class AssignmentWatch {
         return registrations.isLoaded();
     }
 
+    /** Returns whether any node is registered. A record without an owning session was not written by a node. */
     boolean hasCandidates() {
         return registrations.all().stream().anyMatch(entry -> entry.owner() != 0);
     }
@@ -105,6 +110,7 @@ final class AssignmentWatch {
                 continue;
             }
             Node node = members.get(leader.incarnation());
+            // A registered node that is not a member at the moment keeps its partitions, but receives no more.
             candidates.add(new GroupCandidate(
                     leader,
                     node == null ? 1 : node.weight(),
@@ -132,7 +138,7 @@ final class AssignmentWatch {
     }
 
     void refresh() {
-        record.get(paths.groups()).ifPresentOrElse(this::update, () -> update(Assignment.NONE, version));
+        assignmentCache.get(paths.groups()).ifPresentOrElse(this::update, () -> update(Assignment.NONE, version));
     }
 
     private void update(StoreRecord entry) {

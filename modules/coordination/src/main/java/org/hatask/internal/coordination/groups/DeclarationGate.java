@@ -39,32 +39,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node out of the cluster while its declarations conflict with those of a living node. The declarations are the node's {@link
- * Placements}, which determine the master of each task. Nodes with equal declarations have the same version. The rules are:
+ * Keeps a node out of the cluster while its declarations conflict with those of a living node. The declarations are the node's
+ * {@link Placements}, which determine the master of each task. If they conflicted during a rolling update, two masters could execute the
+ * same task. In this class a version is one set of declarations, so nodes with equal declarations have the same version. The rules are:
  *
  * <ol>
  *   <li>Membership, election and groups use the store through this class, which hides each new session until the session is admitted. A
  *       rejected node therefore cannot become a member or a master, neither at startup nor after a pause.
- *   <li>An admitted session owns an ephemeral record, its {@link Ticket}. The tickets show which versions have a living node.
+ *   <li>An admitted session owns a record that disappears with the session, its {@link Ticket}. The tickets show which versions have a
+ *       living node.
  *   <li>A session is admitted if the node's declarations agree with every version in the {@link DeclarationRecord} that has a ticket.
  *   <li>The ticket is created in one transaction with a compare-and-set of that record. If two conflicting nodes start at the same time,
  *       only one of them is admitted.
  *   <li>A rejected node retries periodically.
  * </ol>
  *
- * <p>The loop owns the state.
+ * <p>The coordination thread (the {@link Loop}) owns the state.
  */
 public final class DeclarationGate implements Store {
 
     private static final Logger log = LoggerFactory.getLogger(DeclarationGate.class);
-    private static final String PROBLEM = "declarations";
+    private static final String PROBLEM_KEY = "declarations";
     private static final int RETRIES_PER_SESSION = 12;
     private static final int CONFLICTS_SHOWN = 10;
 
     private final Store store;
     private final StorePaths paths;
     private final ClusterState state;
-    private final Supplier<Placements> source;
+    private final Supplier<Placements> placementsSupplier;
     private final Duration connectWait;
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
 
@@ -99,15 +101,16 @@ public final class DeclarationGate implements Store {
     }
 
     /**
-     * @param source called once, by {@link #start()}
+     * @param placementsSupplier called once, by {@link #start()}
      * @param connectWait how long {@link #admit()} waits for a connection to the store
      */
-    public DeclarationGate(Store store, ClusterState state, Supplier<Placements> source, Duration connectWait) {
+    public DeclarationGate(
+            Store store, ClusterState state, Supplier<Placements> placementsSupplier, Duration connectWait) {
         this.connectWait = connectWait;
         this.store = store;
         this.paths = store.paths();
         this.state = state;
-        this.source = source;
+        this.placementsSupplier = placementsSupplier;
         store.addListener(new SessionListener() {
             @Override
             public void onConnected(StoreSession session) {
@@ -131,9 +134,9 @@ public final class DeclarationGate implements Store {
 
     /** Starts to request admission for each session, and returns at once. */
     public void start() {
-        Placements own = source.get();
+        Placements ownPlacements = placementsSupplier.get();
         loop().execute(() -> {
-            declarations = own;
+            declarations = ownPlacements;
             attempt();
         });
     }
@@ -162,8 +165,8 @@ public final class DeclarationGate implements Store {
     private void attempt() {
         long attempt = ++attempts;
         StoreSession session = store.session();
-        Placements own = declarations;
-        if (session == null || own == null) {
+        Placements ownPlacements = declarations;
+        if (session == null || ownPlacements == null) {
             return;
         }
         firstSessionTimeout.complete(session.timeout());
@@ -174,12 +177,12 @@ public final class DeclarationGate implements Store {
         CompletableFuture<StoreResponse> epochs = session.read(List.of(paths.epoch(), paths.master(), paths.groups()));
         step(CompletableFuture.allOf(record, tickets, epochs), () -> {
             if (attempt == attempts) {
-                onRead(session, own, record.join(), tickets.join(), epochs.join());
+                onRead(session, ownPlacements, record.join(), tickets.join(), epochs.join());
             }
         });
     }
 
-    /** Runs the next step of the current attempt when the request has completed. Retries the attempt if either of them fails. */
+    /** Runs the next step of the current attempt when the request has completed. Retries the attempt if the request or the step fails. */
     private void step(CompletableFuture<?> request, Runnable next) {
         loop().onCompletion(request.thenRunAsync(next, loop()), (result, failure) -> {
             if (failure != null) {
@@ -189,9 +192,9 @@ public final class DeclarationGate implements Store {
     }
 
     private void retryLater() {
-        long failed = attempts;
+        long failedAttempt = attempts;
         loop().schedule(sessionTimeout().dividedBy(RETRIES_PER_SESSION), () -> {
-            if (failed == attempts) {
+            if (failedAttempt == attempts) {
                 attempt();
             }
         });
@@ -200,6 +203,7 @@ public final class DeclarationGate implements Store {
     private void retryAfter(StoreResponse response) {
         StoreMembership.reportAccess(store, response);
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
+            // Waiting does not fix missing permissions, so the startup continues.
             startupDecision.complete(null);
             retryLater();
         } else if (response.isOutcomeUnknown()) {
@@ -211,7 +215,7 @@ public final class DeclarationGate implements Store {
 
     private void onRead(
             StoreSession session,
-            Placements own,
+            Placements ownPlacements,
             StoreResponse read,
             @Nullable List<String> names,
             StoreResponse epochs) {
@@ -219,7 +223,7 @@ public final class DeclarationGate implements Store {
         if (entry != null && names != null && epochs.recordAt(0) != null) {
             decide(
                     session,
-                    own,
+                    ownPlacements,
                     entry,
                     names.stream().flatMap(name -> Ticket.parse(name).stream()).toList(),
                     epochs);
@@ -236,19 +240,23 @@ public final class DeclarationGate implements Store {
     }
 
     private void decide(
-            StoreSession session, Placements own, StoreRecord entry, List<Ticket> tickets, StoreResponse epochs) {
+            StoreSession session,
+            Placements ownPlacements,
+            StoreRecord entry,
+            List<Ticket> tickets,
+            StoreResponse epochs) {
         DeclarationRecord stored = DeclarationRecord.read(entry.value()).orElseGet(() -> {
             problems().logInvalidRecord(entry, "cannot be read, and is replaced");
             return DeclarationRecord.EMPTY;
         });
         Node self = state.view().self();
-        Version version = Version.of(own);
+        Version version = Version.of(ownPlacements);
         Ticket ticket = new Ticket(version.id(), self.id(), self.incarnation(), Long.toHexString(session.id()));
         if (tickets.contains(ticket)) {
             admitSession(session, ticket, stored);
             return;
         }
-        if (rejectIfConflicting(own, stored, tickets)) {
+        if (rejectIfConflicting(ownPlacements, stored, tickets)) {
             return;
         }
         // A living node of the same version already keeps conflicting nodes out. The record then stays unchanged, so
@@ -272,8 +280,8 @@ public final class DeclarationGate implements Store {
             createTicket(session, ticket, next, StoreWrite.set(entry.path(), content, entry.version()));
         } else {
             reject(
-                    "The declarations of this node's " + own.tasks().size() + " tasks do not fit into " + entry.path()
-                            + " beside those of the running versions.",
+                    "The declarations of this node's " + ownPlacements.tasks().size() + " tasks do not fit into "
+                            + entry.path() + " beside those of the running versions.",
                     "Stop the nodes of other versions, or reduce the number of tasks.");
         }
     }
@@ -310,13 +318,15 @@ public final class DeclarationGate implements Store {
             if (partition.isCluster()) {
                 return clusterFloor;
             }
-            Assignment.PartitionState now = assignment.state(partition);
-            Assignment.Leader master = now.master();
-            return master != null && living.contains(master.incarnation()) ? now.epoch() : assignment.lastEpoch() + 1;
+            Assignment.PartitionState partitionState = assignment.state(partition);
+            Assignment.Leader master = partitionState.master();
+            return master != null && living.contains(master.incarnation())
+                    ? partitionState.epoch()
+                    : assignment.lastEpoch() + 1;
         };
     }
 
-    private boolean rejectIfConflicting(Placements own, DeclarationRecord stored, List<Ticket> tickets) {
+    private boolean rejectIfConflicting(Placements ownPlacements, DeclarationRecord stored, List<Ticket> tickets) {
         Set<String> nodes = new TreeSet<>();
         Set<String> conflicts = new LinkedHashSet<>();
         stored.versions().forEach((id, version) -> {
@@ -324,7 +334,7 @@ public final class DeclarationGate implements Store {
                     .filter(ticket -> ticket.version().equals(id))
                     .map(Ticket::nodeId)
                     .toList();
-            List<String> found = holders.isEmpty() ? List.of() : version.conflictsWith(own);
+            List<String> found = holders.isEmpty() ? List.of() : version.conflictsWith(ownPlacements);
             if (!found.isEmpty()) {
                 nodes.addAll(holders);
                 conflicts.addAll(found);
@@ -349,7 +359,7 @@ public final class DeclarationGate implements Store {
     private void reject(String problem, String remedy) {
         rejection = new Rejection(problem, remedy);
         state.setRejected(true);
-        if (problems().show(PROBLEM, problem + " " + remedy)) {
+        if (problems().show(PROBLEM_KEY, problem + " " + remedy)) {
             if (startupDecision.isDone()) {
                 log.error("{} {} This node executes no tasks until the conflict is resolved", problem, remedy);
             } else {
@@ -378,7 +388,7 @@ public final class DeclarationGate implements Store {
         state.setFenceFloors(new FenceFloors(record.floors()));
         state.setRejected(false);
         rejection = null;
-        problems().clear(PROBLEM);
+        problems().clear(PROBLEM_KEY);
         // The store may be emptied while the session lives.
         session.watchDeletion(ticket.path(paths), () -> loop().execute(this::attempt));
         if (session != admittedSession) {

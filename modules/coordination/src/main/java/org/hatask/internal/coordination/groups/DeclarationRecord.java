@@ -15,11 +15,13 @@ import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.RecordCodec;
 
 /**
- * The content of {@code /declarations}. A version is one set of task and group declarations; see {@link DeclarationGate}. All versions in
- * the record agree with each other. A version stays in the record after its last node has left, because that node may only be frozen.
+ * The content of the store's record {@code /declarations}, against which a starting node checks its own tasks. A version is one set of task
+ * and group declarations; see {@link DeclarationGate}. All versions in the record agree with each other. A version stays in the record
+ * after its last node has left, because that node may merely be paused and could write again.
  *
  * @param versions the declarations of each admitted version, by {@link Version#id()}
- * @param floors see {@link org.hatask.internal.cluster.FenceFloors}
+ * @param floors the lowest epoch that may still write, by group name and partition number; see
+ *     {@link org.hatask.internal.cluster.FenceFloors}
  */
 record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> floors) {
 
@@ -86,7 +88,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
             return conflicts;
         }
 
-        /** Returns whether {@code next} has every MASTER task of this version, with the same fences. */
+        /** Returns whether {@code next} has every MASTER task of this version, in the same partitions, and so with the same fences. */
         private boolean isContinuedBy(Version next) {
             return next.groups.entrySet().containsAll(groups.entrySet())
                     && tasks.entrySet().stream()

@@ -5,8 +5,9 @@ import java.util.Set;
 import org.hatask.internal.cluster.Assignment.Leader;
 
 /**
- * A node that is registered as a possible master of partitions.
+ * A node that is registered as a possible master of partitions; the input of the {@link PartitionAllocator}.
  *
+ * @param leader identifies the node's registration
  * @param weight the node's share of the work relative to other nodes
  * @param acceptsPartitions whether the node may receive more partitions
  * @param leaving whether the node must hand over all partitions
@@ -27,6 +28,7 @@ record GroupCandidate(
         return acceptsPartitions && !mustLeave(group, partitions);
     }
 
+    /** Returns whether the node must give up the group: the node is leaving, is drained, or does not declare this partition count. */
     boolean mustLeave(String group, int partitions) {
         return leaving || !Integer.valueOf(partitions).equals(groups.get(group)) || drainedGroups.contains(group);
     }

@@ -3,8 +3,12 @@ package org.hatask.internal.coordination.groups;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.Loop;
 
-/** Receives the changes of the partitions that this node owns. Called in order on the loop; implementations must not block. */
+/**
+ * Receives the changes of the partitions that this node owns, that is, of which this node is master. Called in order on the coordination
+ * thread (the {@link Loop}); implementations must not block.
+ */
 public interface GroupListener {
 
     /**

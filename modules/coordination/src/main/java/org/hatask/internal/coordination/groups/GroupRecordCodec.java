@@ -16,7 +16,10 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes the records of groups. The format is compact, because every node reads one record with thousands of partitions. */
+/**
+ * Reads and writes the store's records for groups: the {@link Assignment}, and the {@link Registration} of each possible master (leader).
+ * The format is compact, because every node reads one record with thousands of partitions.
+ */
 final class GroupRecordCodec {
 
     private static final int NO_MASTER = -1;

@@ -17,11 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the partitions of which this node is master, and notifies the {@link GroupListener}. A partition is only handed over after its
- * tasks have finished. Another node can get the partition earlier only after this node's session has expired, and the lease expires before
- * that.
+ * Tracks the partitions of which this node is master, and notifies the {@link GroupListener}. The {@link Assignment} determines these
+ * partitions, and this node acts as their master only while its lease is valid; see {@link LeaseRenewer}. A partition is only handed over
+ * after it is drained, which means that its tasks have finished. Another node can get the partition earlier only after this node's session
+ * has expired, and the lease expires before that.
  *
- * <p>The loop owns the state. {@link #heldEpoch} and {@link #admitsTasks} are thread-safe.
+ * <p>The coordination thread (the {@link Loop}) owns the state. {@link #heldEpoch} and {@link #admitsTasks} are thread-safe.
  */
 final class OwnedPartitions {
 
@@ -71,13 +72,13 @@ final class OwnedPartitions {
     }
 
     long heldEpoch(Partition partition) {
-        OwnershipSnapshot now = snapshot;
-        Ownership ownership = now.owned().get(partition);
-        StoreSession current = now.session();
+        OwnershipSnapshot latestSnapshot = snapshot;
+        Ownership ownership = latestSnapshot.owned().get(partition);
+        StoreSession currentSession = latestSnapshot.session();
         return ownership != null
                         && ownership.phase != OwnershipPhase.DRAINED
-                        && current != null
-                        && current.hasValidLease()
+                        && currentSession != null
+                        && currentSession.hasValidLease()
                 ? ownership.epoch
                 : 0;
     }
@@ -109,10 +110,10 @@ final class OwnedPartitions {
      *
      * @param self the name under which this node is registered with that session
      * @param leaving whether this node hands over all partitions
-     * @param mayLead false if this node is drained or stopping
+     * @param mayLead false if an operator has drained this node, or if this node is stopping
      */
-    void reconcile(Assignment assignment, Leader self, StoreSession current, boolean leaving, boolean mayLead) {
-        session = current;
+    void reconcile(Assignment assignment, Leader self, StoreSession currentSession, boolean leaving, boolean mayLead) {
+        session = currentSession;
         movePostponed = false;
         Map<Partition, PartitionState> assigned = new HashMap<>();
         assignment.partitionsOf(self).forEach(partition -> assigned.put(partition, assignment.state(partition)));
@@ -143,6 +144,7 @@ final class OwnedPartitions {
      */
     private void drain(Partition partition, Ownership ownership, boolean canWait) {
         if (!ownership.announced) {
+            // No task is admitted before the gain is announced, so there is nothing to wait for.
             ownership.phase = OwnershipPhase.DRAINED;
             return;
         }
@@ -175,8 +177,8 @@ final class OwnedPartitions {
 
     /** Notifies the listener of the gained partitions, provided that the lease is valid. */
     void notifyGained() {
-        StoreSession current = session;
-        if (current == null || !current.hasValidLease()) {
+        StoreSession currentSession = session;
+        if (currentSession == null || !currentSession.hasValidLease()) {
             return;
         }
         boolean watchingLease = isAnyAnnounced();
@@ -192,8 +194,8 @@ final class OwnedPartitions {
             if (!watchingLease) {
                 // The partitions stay owned: if a late renewal succeeds, the same epochs are announced again.
                 lease.watchExpiry(
-                        current,
-                        () -> session == current && isAnyAnnounced(),
+                        currentSession,
+                        () -> session == currentSession && isAnyAnnounced(),
                         () -> notifyLost(owned, LeaseRenewer.EXPIRED));
             }
         }

@@ -20,7 +20,9 @@ import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the next {@link Assignment} from the current assignment and the candidates. A partition only moves for these reasons:
+ * Computes the next {@link Assignment} from the current assignment and the candidates: the nodes that are registered as possible masters of
+ * partitions, each identified by a {@link Leader}. For a planned move the assignment only names a successor, and the master hands over when
+ * its tasks have finished. A partition only moves for these reasons:
  *
  * <ol>
  *   <li>A partition without a living master gets a master immediately.
@@ -28,9 +30,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A node with more than its share hands over the surplus, a few partitions at a time.
  * </ol>
  *
- * <p>The candidates are the nodes that are registered as possible masters, each identified by a {@link Leader}. A node's load is its
- * number of partitions in a balancing pool. Each partitioned group is a pool of its own, and all groups with a single partition share one
- * pool. An instance computes one result and is then discarded.
+ * <p>A node's load is its number of partitions in a balancing pool. Each partitioned group is a pool of its own, and all groups with a
+ * single partition share one pool. An instance computes one result and is then discarded.
  */
 final class PartitionAllocator {
 
@@ -47,7 +48,9 @@ final class PartitionAllocator {
     /** The number of partitions of each leader after the planned moves, by balancing pool: a group name or {@link #SHARED_POOL}. */
     private final Map<String, Map<Leader, Integer>> loads = new HashMap<>();
 
+    /** Why masters change, for the history. Empty as long as no master changes. */
     private final Set<String> causes = new TreeSet<>();
+    /** The epoch of every partition that gets a new master. */
     private final long epoch;
 
     /**
@@ -63,7 +66,7 @@ final class PartitionAllocator {
     }
 
     private void countLoads() {
-        groups.forEach((group, states) -> states.forEach(state -> count(group, target(state), 1)));
+        groups.forEach((group, states) -> states.forEach(state -> addLoad(group, target(state), 1)));
         candidatesByLeader.values().stream()
                 .filter(GroupCandidate::isClusterMaster)
                 .forEach(candidate -> loads.computeIfAbsent(SHARED_POOL, any -> new HashMap<>())
@@ -102,7 +105,7 @@ final class PartitionAllocator {
             }
             Leader successor = hasSuccessor ? state.next() : leastLoaded(partition.group(), master);
             Leader next = successor == null && !leaves ? master : successor;
-            states.set(partition.number(), change(partition.group(), state, state.withMaster(next, epoch)));
+            states.set(partition.number(), moveLoad(partition.group(), state, state.withMaster(next, epoch)));
         }
         return changed(
                 "hand-over by " + master.nodeId() + (causes.isEmpty() ? "" : ": " + String.join(", ", causes)), at);
@@ -112,7 +115,10 @@ final class PartitionAllocator {
         return current.with(groups, epoch, new Assignment.EpochChange(at, cause));
     }
 
-    /** Adds, resizes and removes groups to match the living candidates. The {@link DeclarationGate} admits one count at a time. */
+    /**
+     * Adds, resizes and removes groups to match the living candidates. The {@link DeclarationGate} admits only one partition count per
+     * group at a time.
+     */
     private void adaptGroups() {
         Map<String, TreeSet<Integer>> sizes = new TreeMap<>();
         candidatesByLeader.values().forEach(candidate -> candidate
@@ -140,7 +146,7 @@ final class PartitionAllocator {
         return state.next() != null ? state.next() : state.master();
     }
 
-    private void count(String group, @Nullable Leader leader, int delta) {
+    private void addLoad(String group, @Nullable Leader leader, int delta) {
         if (leader != null) {
             loads.computeIfAbsent(poolOf(group), any -> new HashMap<>()).merge(leader, delta, Integer::sum);
         }
@@ -150,9 +156,9 @@ final class PartitionAllocator {
         return loads.getOrDefault(pool, Map.of()).getOrDefault(candidate.leader(), 0);
     }
 
-    private PartitionState change(String group, PartitionState before, PartitionState after) {
-        count(group, target(before), -1);
-        count(group, target(after), 1);
+    private PartitionState moveLoad(String group, PartitionState before, PartitionState after) {
+        addLoad(group, target(before), -1);
+        addLoad(group, target(after), 1);
         return after;
     }
 
@@ -162,11 +168,12 @@ final class PartitionAllocator {
         return candidate != null && !candidate.mustLeave(group, size(group));
     }
 
+    /** Cancels an invalid planned move, and replaces a master that is missing or no longer registered. */
     private PartitionState withMaster(String group, PartitionState state) {
         Leader next = state.next();
         PartitionState known = next == null || isValidSuccessor(group, next)
                 ? state
-                : change(group, state, state.withNext(null, null));
+                : moveLoad(group, state, state.withNext(null, null));
         Leader master = known.master();
         if (master != null && candidatesByLeader.containsKey(master)) {
             return known;
@@ -176,7 +183,7 @@ final class PartitionAllocator {
             return known;
         }
         causes.add(master == null ? "there was no master" : master.nodeId() + " is gone");
-        return change(group, known, known.withMaster(successor, epoch));
+        return moveLoad(group, known, known.withMaster(successor, epoch));
     }
 
     /**
@@ -214,6 +221,7 @@ final class PartitionAllocator {
                         !candidate.leader().nodeId().equals(nodeId) && candidate.mayBecomeMaster(group, size(group)));
     }
 
+    /** Plans a move if the master must give up the partition. */
     private PartitionState withSuccessor(String group, PartitionState state) {
         Leader master = state.master();
         GroupCandidate candidate = master == null ? null : candidatesByLeader.get(master);
@@ -221,7 +229,7 @@ final class PartitionAllocator {
             return state;
         }
         Leader successor = leastLoaded(group, master);
-        return successor == null ? state : change(group, state, state.withNext(successor, null));
+        return successor == null ? state : moveLoad(group, state, state.withNext(successor, null));
     }
 
     /** Returns the node that would have the lowest load relative to its weight after receiving one more partition. */
@@ -285,7 +293,7 @@ final class PartitionAllocator {
         }
         if (newest >= 0) {
             PartitionState state = states.get(newest);
-            states.set(newest, change(group, state, state.withNext(to, null)));
+            states.set(newest, moveLoad(group, state, state.withNext(to, null)));
         }
         return newest >= 0;
     }

@@ -23,8 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The role of the cluster's master: gives a master to each partition that has none, and names the successor when a living master must
- * hand a partition over. Does nothing on other nodes. The loop owns the state.
+ * Keeps the {@link Assignment}, which names the master of every partition, up to date. On the master of the cluster, this class gives a
+ * master to each partition that has none, and names the successor when a living master must hand a partition over. Does nothing on other
+ * nodes. {@link PartitionAllocator} chooses among the candidates, which are the nodes with a {@link Registration}; a {@link Leader} names
+ * one registration. The coordination thread (the {@link Loop}) owns the state.
  */
 final class PartitionAssigner {
 
@@ -45,7 +47,7 @@ final class PartitionAssigner {
     private final StorePaths paths;
     private final LeaseRenewer lease;
     private final AssignmentWatch assignments;
-    private final Mastership cluster;
+    private final Mastership clusterMastership;
     private final BooleanSupplier leavingGroups;
     private AssignerState state = AssignerState.IDLE;
 
@@ -56,14 +58,14 @@ final class PartitionAssigner {
             Store store,
             LeaseRenewer lease,
             AssignmentWatch assignments,
-            Mastership cluster,
+            Mastership clusterMastership,
             BooleanSupplier leavingGroups) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
         this.lease = lease;
         this.assignments = assignments;
-        this.cluster = cluster;
+        this.clusterMastership = clusterMastership;
         this.leavingGroups = leavingGroups;
     }
 
@@ -80,7 +82,7 @@ final class PartitionAssigner {
     /** Writes a new assignment if the current one no longer fits the candidates. */
     void assign() {
         StoreSession session = lease.connectedSession();
-        long epoch = cluster.heldEpoch();
+        long epoch = clusterMastership.heldEpoch();
         if (session == null || epoch == 0 || state == AssignerState.WRITING || !assignments.areCandidatesLoaded()) {
             return;
         }
@@ -127,6 +129,7 @@ final class PartitionAssigner {
             boolean oldEnough = created != null
                     && renewed != null
                     && !created.changedAt().plus(store.sessionTimeout()).isAfter(renewed.changedAt());
+            // The records from index 2 on are the registrations of the missing leaders.
             return (epoch == 1 || oldEnough)
                     && IntStream.range(2, records.size()).allMatch(read::isMissing);
         });
@@ -136,7 +139,7 @@ final class PartitionAssigner {
     void evict(Node node) {
         StoreSession session = lease.connectedSession();
         List<StoreRecord> registrations = assignments.registrationsOf(node);
-        if (session == null || cluster.heldEpoch() == 0 || registrations.isEmpty()) {
+        if (session == null || clusterMastership.heldEpoch() == 0 || registrations.isEmpty()) {
             return;
         }
         log.info("[{}] The process of node {} has died; reassigning its partitions", store.cluster(), node.id());
@@ -152,7 +155,7 @@ final class PartitionAssigner {
 
     private void delete(StoreSession session, StoreRecord entry) {
         var unused = session.write(
-                List.of(stillMaster(cluster.heldEpoch()), StoreWrite.delete(entry.path(), entry.version())));
+                List.of(stillMaster(clusterMastership.heldEpoch()), StoreWrite.delete(entry.path(), entry.version())));
     }
 
     private StoreWrite stillMaster(long epoch) {

@@ -8,6 +8,7 @@ import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.LeaseRenewer;
+import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.SingleFlight;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
@@ -15,8 +16,9 @@ import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 
 /**
- * The role that every node has: registers as a candidate, leads the assigned partitions, and writes their hand-over once their tasks have
- * finished. The loop owns the state.
+ * Follows the {@link Assignment}, which names the master of every partition, on each node. Registers this node as a possible master (a
+ * candidate), and renews the lease for the assigned partitions. When a partition must move, this class writes the new master as soon as the
+ * partition is drained, which means that its tasks have finished. The coordination thread (the {@link Loop}) owns the state.
  */
 final class PartitionOwner {
 
@@ -96,7 +98,7 @@ final class PartitionOwner {
         handOver();
     }
 
-    /** A node that has just started may still fail, so the node waits if there are other candidates. */
+    /** Returns whether to register now. A node that has just started may still fail, so the node waits if there are other candidates. */
     private boolean mayRegister() {
         return state == OwnerState.ACTIVE
                 && registration.hasGroups()

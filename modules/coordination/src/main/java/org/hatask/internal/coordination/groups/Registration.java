@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
@@ -13,8 +14,9 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record that makes this node a candidate for partitions. The record's name is never reused. If the record is missing from a store that
- * has lost no data, the node has therefore lost all partitions permanently. The loop owns the state.
+ * The ephemeral store record that makes this node a candidate, which is a possible master of partitions. Partitions are assigned to the
+ * record's name, a {@link Leader}, and that name is never reused. If the record is missing from a store that has lost no data, the node has
+ * therefore lost all partitions permanently. The coordination thread (the {@link Loop}) owns the state.
  */
 final class Registration {
 

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes operator commands for a single group. The receiving node writes the command into the {@link Assignment}, which all masters
- * follow, so the command survives the receiving node. Thread-safe.
+ * Executes operator commands (promote, demote, drain, resume) for a single group of MASTER tasks, or for one {@link Partition} of a group.
+ * The receiving node writes the command into the {@link Assignment}, which all masters follow, so the command survives the receiving node.
+ * Thread-safe.
  */
 public final class StoreGroupCommandHandler implements GroupCommandHandler {
 
@@ -127,6 +128,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         boolean wholeGroup = kind == CommandKind.DRAIN || kind == CommandKind.RESUME;
         if (slash < 0 && (wholeGroup || states.size() == 1)) {
+            // For a command on the whole group, partition 0 stands for the group.
             return new Partition(group, 0);
         }
         String number = target.substring(slash + 1);

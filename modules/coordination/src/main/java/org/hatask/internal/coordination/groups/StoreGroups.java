@@ -16,11 +16,13 @@ import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 
 /**
- * Manages the masters of groups over a {@link Store}. One record, the {@link Assignment}, names the master of every partition. A node
+ * Manages the masters of groups over a {@link Store}. A group is a set of MASTER tasks with one or more {@link Partition}s, each of which
+ * has a master apart from the master of the cluster. One record, the {@link Assignment}, names the master of every partition. A node
  * therefore needs one session and one lease for any number of partitions, and the record is only written when something changes.
  *
- * <p>This class connects the two roles: every node is a {@link PartitionOwner}, and the master of the cluster is also the {@link
- * PartitionAssigner}. While the cluster has no master, all owners keep their partitions. The public methods are thread-safe.
+ * <p>This class connects the two roles: every node is a {@link PartitionOwner}, which follows the assignment, and the master of the cluster
+ * is also the {@link PartitionAssigner}, which plans the assignment. While the cluster has no master, all owners keep their partitions. The
+ * public methods are thread-safe.
  */
 public final class StoreGroups implements Mastership, AutoCloseable {
 

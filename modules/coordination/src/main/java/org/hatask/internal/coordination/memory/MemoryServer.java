@@ -18,16 +18,17 @@ public final class MemoryServer {
 
     private final Map<Long, MemorySession> sessions = new HashMap<>();
     private StoreContents contents = StoreContents.EMPTY;
-    private long lastSession;
+    private long lastSessionId;
 
-    synchronized MemorySession open(MemoryStore by) {
-        MemorySession session = new MemorySession(by, ++lastSession);
+    synchronized MemorySession open(MemoryStore requester) {
+        MemorySession session = new MemorySession(requester, ++lastSessionId);
         sessions.put(session.id(), session);
         return session;
     }
 
     /**
-     * Closes a session and deletes its ephemeral records. The session is marked first, so its lease ends before another node takes over.
+     * Closes a session and deletes its ephemeral records. The session is marked as closed first, so its lease ends before another node
+     * takes over.
      */
     synchronized void closeSession(MemorySession session) {
         session.markClosed();
@@ -46,12 +47,12 @@ public final class MemoryServer {
         return contents;
     }
 
-    synchronized StoreResponse write(MemorySession by, List<StoreWrite> writes) {
-        if (!by.isOpen()) {
-            return by.closedResponse();
+    synchronized StoreResponse write(MemorySession requester, List<StoreWrite> writes) {
+        if (!requester.isOpen()) {
+            return requester.closedResponse();
         }
         Instant now = Instant.now();
-        ApplyResult outcome = contents.apply(writes, by.id(), contents.revision() + 1, now);
+        ApplyResult outcome = contents.apply(writes, requester.id(), contents.revision() + 1, now);
         if (outcome.result() != ResultCode.DONE) {
             return StoreResponse.failure(
                     outcome.result(), outcome.failedIndex(), outcome.result().name());

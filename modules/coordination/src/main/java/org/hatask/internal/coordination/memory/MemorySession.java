@@ -53,6 +53,7 @@ final class MemorySession implements StoreSession {
 
     @Override
     public Duration leaseRemaining() {
+        // The lease does not run down. This constant imitates a lease that was just renewed.
         return open ? timeout().dividedBy(10).multipliedBy(9) : Duration.ZERO;
     }
 
@@ -71,9 +72,9 @@ final class MemorySession implements StoreSession {
         return store.execute(
                 this,
                 () -> {
-                    StoreContents now = store.watches().contents();
+                    StoreContents snapshot = store.watches().contents();
                     List<@Nullable StoreRecord> found = new ArrayList<>();
-                    paths.forEach(path -> found.add(now.get(path)));
+                    paths.forEach(path -> found.add(snapshot.get(path)));
                     return StoreResponse.read(found, Set.of());
                 },
                 this::closedResponse);
@@ -85,14 +86,14 @@ final class MemorySession implements StoreSession {
     }
 
     private @Nullable List<String> readChildren(String path, @Nullable Runnable changed) {
-        StoreContents now = store.watches().contents();
-        if (now.get(path) == null) {
+        StoreContents snapshot = store.watches().contents();
+        if (snapshot.get(path) == null) {
             return null;
         }
         if (changed != null) {
             store.watches().watchChildren(path, changed);
         }
-        return now.below(path).stream()
+        return snapshot.below(path).stream()
                 .map(entry -> entry.path().substring(path.length() + 1))
                 .toList();
     }

@@ -20,8 +20,9 @@ import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's client of a {@link MemoryServer}. The loop executes all requests. This object's lock guards the opening and closing of the
- * session, because tests close the session from other threads.
+ * One node's client of a {@link MemoryServer}, the coordination store for nodes that run in one process. The coordination thread (the
+ * {@link Loop}) executes all requests. This object's lock guards the opening and closing of the session, because tests close the session
+ * from other threads.
  */
 public final class MemoryStore implements Store, Coordination {
 
