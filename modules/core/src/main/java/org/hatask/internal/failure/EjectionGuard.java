@@ -6,10 +6,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which sick nodes are ejected, which means that they get no calls.
+ * Decides which sick nodes are ejected. A node is <em>sick</em> if too many calls to it are slow or unanswered, and an
+ * <em>ejected</em> node gets no calls; see {@link NodeHealth}.
  *
- * <p>Ejecting too many nodes would do more harm than the failure. If more than half of the nodes look sick, the cause is probably a
- * shared dependency or this node itself, so no node is ejected. This state is called panic. Stateless.
+ * <p>Ejecting too many nodes would do more harm than the failure. If more than half of the nodes look sick, the cause
+ * is probably a shared dependency or this node itself, so no node is ejected. This state is called panic. Stateless.
  */
 final class EjectionGuard {
 
@@ -39,7 +40,7 @@ final class EjectionGuard {
         if (sick.size() * 2 > living.size()) {
             return new EjectionDecision(Set.of(), true);
         }
-        // Eject the longest-sick nodes first. Otherwise a second sick node could bring the first one back into use.
+        // Eject the longest-sick nodes first. Otherwise a newly sick node could displace an ejected one at the limit.
         Set<String> ejected = sick.stream()
                 .sorted(Comparator.comparingLong(EjectionCandidate::since)
                         .thenComparing(EjectionCandidate::incarnation))

@@ -2,7 +2,10 @@ package org.hatask.internal.failure;
 
 import org.hatask.internal.cluster.Node;
 
-/** Receives health changes in order. Called on the thread that detects the change, and must not block. */
+/**
+ * Receives the changes that {@link NodeHealth} detects, in order. That class defines the terms. Called on the thread
+ * that detects the change, and must not block.
+ */
 public interface HealthListener {
 
     /** Reports that the health status of a node has changed, as observed by this node. */
@@ -16,6 +19,6 @@ public interface HealthListener {
      */
     void panicChanged(boolean panic, int sick, int living);
 
-    /** Reports that a task is overdue on several nodes, so the cause is the task and not the nodes. */
+    /** Reports that a task has run past its timeout on several nodes, so the cause is the task and not the nodes. */
     void sickTaskDetected(SickTask task);
 }

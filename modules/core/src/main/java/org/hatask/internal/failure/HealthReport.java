@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodeId the id of the node
  * @param incarnation the incarnation of the node
- * @param suspect the reason why the node is suspect, or null
- * @param overdue the overdue tasks that run on the node
+ * @param suspect the reason why the node is suspect, which means that a task is stuck there, or null
+ * @param overdue the tasks that still run on the node after their timeout
  */
 public record HealthReport(
         String nodeId, String incarnation, @Nullable String suspect, List<OverdueTask> overdue) {

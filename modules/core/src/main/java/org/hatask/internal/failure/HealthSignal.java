@@ -2,7 +2,10 @@ package org.hatask.internal.failure;
 
 import org.hatask.internal.execute.Outcome;
 
-/** Classifies the outcome of an attempt by its meaning for the health of the node. */
+/**
+ * Classifies the outcome of an attempt to execute a task by its meaning for the health of the executing node.
+ * {@code NONE} means that the outcome is no evidence either way.
+ */
 enum HealthSignal {
     GOOD,
     BAD,

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the health checks twenty times a second on one thread, from construction until {@link #close}. The first check runs on the
- * constructing thread, so that lazily resolved beans are resolved there.
+ * Runs the health checks twenty times a second on one thread, from construction until {@link #close}. The first check
+ * runs on the constructing thread, so that the beans that the checks look up lazily are resolved during startup, not on
+ * the timer thread.
  */
 public final class HealthTimer implements AutoCloseable {
 

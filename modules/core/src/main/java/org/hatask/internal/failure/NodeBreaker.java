@@ -17,16 +17,20 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the health of one node incarnation with a Resilience4j circuit breaker. {@link NodeHealth} defines the terms
- * sick, suspect, quarantine, probe and ramp. The monitor of this object guards all state.
+ * Decides whether one node may get calls, with a Resilience4j circuit breaker. A restarted node (a new incarnation)
+ * gets a new instance. {@link NodeHealth} defines the terms sick, suspect, ejected, quarantine, probe and ramp. The
+ * circuit breaker is closed for a healthy or ramping node, open for a sick or suspect node, and half-open during
+ * probes. A <em>forced</em> state is a state that only an operator sets and ends. The monitor of this object guards all
+ * state.
  *
  * <ul>
  *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
- *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts with {@link
- *       #refresh}, and {@link #update} restores a forced state that a concurrent transition has overwritten.
+ *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts
+ *       with {@link #refresh}, and {@link #update} restores a forced state that a concurrent transition has
+ *       overwritten.
  *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
- *   <li>Every state of the circuit breaker is a new generation, and a call counts only in the generation in which the call
- *       started. Calls from before the breaker opened thus do not count as probes.
+ *   <li>Every change of state of the circuit breaker starts a new <em>generation</em>, and a call counts only in the
+ *       generation in which the call started. Calls from before the breaker opened thus do not count as probes.
  * </ul>
  */
 final class NodeBreaker {
@@ -62,7 +66,7 @@ final class NodeBreaker {
     private final List<StatusWithReason> pastStatuses = new ArrayList<>();
 
     /** The state of the circuit breaker at the last {@link #update}. */
-    private State state = State.CLOSED;
+    private State breakerState = State.CLOSED;
 
     /** The forced state that the running {@link #update} has overwritten, if any. */
     private @Nullable State overwrittenState;
@@ -73,9 +77,11 @@ final class NodeBreaker {
     private boolean unreachable;
     private int generation = 1;
     private int probesLeft;
-    private long sickSince;
-    private long rampStart;
+    private long sickSinceNanos;
+    private long rampStartNanos;
+    /** The accumulated share in percent. Each offered call adds the current share, and an admitted call costs 100. */
     private int rampCredit;
+
     private long lastReachedNanos;
 
     /** The decision of the {@link EjectionGuard}. Written under the monitor of {@link NodeHealth}. */
@@ -111,7 +117,7 @@ final class NodeBreaker {
         if (!isSick()) {
             return generation;
         }
-        if (state == State.HALF_OPEN && breaker.tryAcquirePermission()) {
+        if (breakerState == State.HALF_OPEN && breaker.tryAcquirePermission()) {
             probesLeft--;
             return generation;
         }
@@ -125,7 +131,7 @@ final class NodeBreaker {
             return changed;
         }
         if (signal == HealthSignal.NONE) {
-            if (state == State.HALF_OPEN) {
+            if (breakerState == State.HALF_OPEN) {
                 breaker.releasePermission();
                 probesLeft++;
             }
@@ -151,7 +157,7 @@ final class NodeBreaker {
 
     /** Returns whether the node gets any calls, regardless of its share. */
     synchronized boolean isAvailable() {
-        return !isSick() || !isEjected() || state == State.HALF_OPEN && probesLeft > 0;
+        return !isSick() || !isEjected() || breakerState == State.HALF_OPEN && probesLeft > 0;
     }
 
     /** Returns whether an operator has forced the circuit breaker open. */
@@ -161,7 +167,7 @@ final class NodeBreaker {
         }
         synchronized (this) {
             refresh();
-            return state == State.FORCED_OPEN;
+            return breakerState == State.FORCED_OPEN;
         }
     }
 
@@ -180,7 +186,7 @@ final class NodeBreaker {
     }
 
     private int sharePercent() {
-        long elapsedPercent = (nanoTime.getAsLong() - rampStart) * 100 / rampNanos;
+        long elapsedPercent = (nanoTime.getAsLong() - rampStartNanos) * 100 / rampNanos;
         return (int) Math.min(100, Math.max(FailureSettings.RAMP_START_PERCENT, elapsedPercent));
     }
 
@@ -189,16 +195,20 @@ final class NodeBreaker {
     /** Applies the passing of time: calls leave the window, and quarantines and ramps end. */
     synchronized void tick() {
         refresh();
-        if (state == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
+        if (breakerState == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
             // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
             update(breaker::transitionToOpenState, null);
-        } else if (health.status() == Status.SICK && state == State.OPEN) {
+        } else if (health.status() == Status.SICK && breakerState == State.OPEN) {
             update(this::halfOpenIfQuarantineIsOver, null);
         } else if (health.status() == Status.RAMPING && sharePercent() >= 100) {
             update(() -> {}, UP);
         }
     }
 
+    /**
+     * Requests a permission only for its side effect: Resilience4j then changes to half-open if the waiting time is
+     * over.
+     */
     private void halfOpenIfQuarantineIsOver() {
         if (breaker.tryAcquirePermission()) {
             breaker.releasePermission();
@@ -209,7 +219,7 @@ final class NodeBreaker {
     synchronized void markSuspect(String reason) {
         if (!isForced()) {
             update(
-                    state == State.OPEN ? () -> {} : breaker::transitionToOpenState,
+                    breakerState == State.OPEN ? () -> {} : breaker::transitionToOpenState,
                     new StatusWithReason(Status.SUSPECT, reason));
         }
     }
@@ -228,7 +238,7 @@ final class NodeBreaker {
         }
     }
 
-    /** Makes a new incarnation start with probes. */
+    /** Makes a restarted node start with probes, because the node was sick before the restart. */
     synchronized void startProbing(String reason) {
         if (!isForced()) {
             // Resilience4j has no transition from closed to half-open.
@@ -254,17 +264,17 @@ final class NodeBreaker {
 
     /** Adopts an operator's change to the circuit breaker, and returns whether there was one. */
     private boolean refresh() {
-        return breaker.getState() != state && update(() -> {}, null);
+        return breaker.getState() != breakerState && update(() -> {}, null);
     }
 
     /**
      * Runs an action on the circuit breaker and derives the status from the resulting state.
      *
-     * @param intended the status that the action is meant to start, or null to derive the status from the new state. Ignored if an
-     *     operator has chosen a different state in the meantime.
+     * @param intendedStatus the status that the action is meant to start, or null to derive the status from the new
+     *     state. Ignored if an operator has chosen a different state in the meantime.
      * @return whether the state of the circuit breaker changed
      */
-    private boolean update(Runnable action, @Nullable StatusWithReason intended) {
+    private boolean update(Runnable action, @Nullable StatusWithReason intendedStatus) {
         try {
             action.run();
         } catch (IllegalStateTransitionException e) {
@@ -274,21 +284,21 @@ final class NodeBreaker {
             NodeBreakers.applyIfForced(overwrittenState, breaker);
             overwrittenState = null;
         }
-        State before = state;
-        state = breaker.getState();
-        if (state != before) {
+        State before = breakerState;
+        breakerState = breaker.getState();
+        if (breakerState != before) {
             generation++;
-            probesLeft = state == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
-            rampStart = nanoTime.getAsLong();
+            probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
+            rampStartNanos = nanoTime.getAsLong();
             rampCredit = 0;
-            sickSince = before == State.CLOSED ? nanoTime.getAsLong() : sickSince;
+            sickSinceNanos = before == State.CLOSED ? nanoTime.getAsLong() : sickSinceNanos;
         }
-        if (intended != null && state == stateFor(intended.status())) {
-            setStatus(intended, unreachable);
-        } else if (state != before) {
+        if (intendedStatus != null && breakerState == stateFor(intendedStatus.status())) {
+            setStatus(intendedStatus, unreachable);
+        } else if (breakerState != before) {
             setStatus(statusAfter(before), unreachable);
         }
-        return state != before;
+        return breakerState != before;
     }
 
     /**
@@ -324,7 +334,7 @@ final class NodeBreaker {
     }
 
     private StatusWithReason statusAfter(State before) {
-        return switch (state) {
+        return switch (breakerState) {
             case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by an operator");
             case OPEN -> new StatusWithReason(Status.SICK, describeBadCalls(before));
             case HALF_OPEN ->
@@ -354,19 +364,22 @@ final class NodeBreaker {
 
     // --- queries
 
-    /** Returns whether the node is a candidate for ejection. */
+    /**
+     * Returns whether the node is a candidate for ejection, which also includes suspect nodes and nodes that are being
+     * probed.
+     */
     synchronized boolean isSick() {
         refresh();
-        return state == State.OPEN || state == State.HALF_OPEN || state == State.FORCED_OPEN;
+        return breakerState == State.OPEN || breakerState == State.HALF_OPEN || breakerState == State.FORCED_OPEN;
     }
 
     private boolean isForced() {
         refresh();
-        return NodeBreakers.isForced(state);
+        return NodeBreakers.isForced(breakerState);
     }
 
     private boolean isEjected() {
-        return ejected || state == State.FORCED_OPEN;
+        return ejected || breakerState == State.FORCED_OPEN;
     }
 
     void setEjected(boolean ejected) {
@@ -374,7 +387,7 @@ final class NodeBreaker {
     }
 
     synchronized long sickSince() {
-        return sickSince;
+        return sickSinceNanos;
     }
 
     synchronized boolean isUnreachable() {

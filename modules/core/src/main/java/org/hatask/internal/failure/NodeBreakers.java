@@ -18,8 +18,10 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers the nodes' circuit breakers in the application's Resilience4j registry, and carries an operator's forced state over to
- * each new circuit breaker of the same name. The monitor of this object guards the changes to the registry.
+ * Registers the circuit breaker of each node in the application's Resilience4j registry, where operators can see and
+ * change it. A restarted node gets a new circuit breaker with the same name, which inherits a <em>forced</em> state: a
+ * state that only an operator sets and ends, such as {@code FORCED_OPEN}. The monitor of this object guards the changes
+ * to the registry.
  */
 public final class NodeBreakers {
 
@@ -136,10 +138,10 @@ public final class NodeBreakers {
 
     /** Registers the circuit breaker again if the application has cleared the registry, as a configuration refresh does. */
     synchronized void ensureRegistered(CircuitBreaker breaker) {
-        CircuitBreaker listed = registry.circuitBreaker(breaker.getName(), config);
-        if (listed != breaker) {
+        CircuitBreaker registeredBreaker = registry.circuitBreaker(breaker.getName(), config);
+        if (registeredBreaker != breaker) {
             registry.replace(breaker.getName(), breaker);
-            applyIfForced(listed.getState(), breaker);
+            applyIfForced(registeredBreaker.getState(), breaker);
         }
     }
 

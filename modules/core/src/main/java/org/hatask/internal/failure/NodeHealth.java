@@ -26,20 +26,22 @@ import org.hatask.internal.failure.NodeBreaker.StatusWithReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the health of all members, including this node, by the outcomes of calls, the members' own reports and their reachability.
+ * Keeps calls away from unhealthy nodes. Tracks the health of all cluster members, including this node, by the outcomes
+ * of calls, the members' own reports and their reachability.
  *
  * <p>A node is <em>sick</em> if too many calls to it are slow or unanswered, and <em>suspect</em> if it reports a stuck
- * task. A sick node is <em>ejected</em>, which means that it gets no calls, within the limits of the {@link
- * EjectionGuard}. After a waiting time, the <em>quarantine</em>, a few calls test the node as <em>probes</em>. If they
- * succeed, the node <em>ramps up</em>: its share of the calls grows back to normal.
+ * task, which is a task that keeps running long after its timeout ({@link StuckTaskWatchdog}). A sick node is
+ * <em>ejected</em>, which means that it gets no calls, within the limits of the {@link EjectionGuard}. After a waiting
+ * time, the <em>quarantine</em>, a few calls test the node as <em>probes</em>. If they succeed, the node <em>ramps
+ * up</em>: its share of the calls grows back to normal. An <em>incarnation</em> is one run of a node, from its start to
+ * its stop.
  *
  * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
- * call counts as
- * slow without a timer of its own.
+ * call counts as slow without a timer of its own.
  *
- * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes, the departures,
- * the ejections and the overdue tasks. A calling thread takes the monitor only for an unknown node, or when its call changes the
- * state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
+ * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes,
+ * the departures, the ejections and the overdue tasks. A calling thread takes the monitor only for an unknown node, or
+ * when its call changes the state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
  */
 public final class NodeHealth implements NodeHealthGate {
 
@@ -60,7 +62,7 @@ public final class NodeHealth implements NodeHealthGate {
     private final FailureSettings settings;
     private final NodeBreakers registry;
     private final Supplier<ClusterView> view;
-    private final Predicate<Node> reachable;
+    private final Predicate<Node> reachabilityTest;
     private final Supplier<? extends Collection<HealthReport>> reports;
     private final HealthListener listener;
     private final LongSupplier nanoTime;
@@ -85,9 +87,9 @@ public final class NodeHealth implements NodeHealthGate {
      * Creates the health tracker.
      *
      * @param registry holds the nodes' circuit breakers
-     * @param longestTask the default timeout of a call; an overdue task is remembered for twice as long
+     * @param defaultTimeout the default timeout of a call; an overdue task is remembered for twice as long
      * @param view returns the current cluster view
-     * @param reachable tests whether another node was reachable recently
+     * @param reachabilityTest tests whether another node was reachable recently
      * @param reports returns the latest report of each node that has sent one, including this node
      * @param nanoTime the monotonic clock of the attempts' deadlines
      * @param clock the wall clock for the timestamps of conditions
@@ -95,9 +97,9 @@ public final class NodeHealth implements NodeHealthGate {
     public NodeHealth(
             FailureSettings settings,
             NodeBreakers registry,
-            Duration longestTask,
+            Duration defaultTimeout,
             Supplier<ClusterView> view,
-            Predicate<Node> reachable,
+            Predicate<Node> reachabilityTest,
             Supplier<? extends Collection<HealthReport>> reports,
             HealthListener listener,
             LongSupplier nanoTime,
@@ -105,12 +107,12 @@ public final class NodeHealth implements NodeHealthGate {
         this.settings = settings;
         this.registry = registry;
         this.view = view;
-        this.reachable = reachable;
+        this.reachabilityTest = reachabilityTest;
         this.reports = reports;
         this.listener = listener;
         this.nanoTime = nanoTime;
         this.clock = clock;
-        this.attribution = new OverdueTaskAttribution(longestTask.multipliedBy(2), clock);
+        this.attribution = new OverdueTaskAttribution(defaultTimeout.multipliedBy(2), clock);
     }
 
     // --- dispatch
@@ -156,7 +158,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     private boolean isReachable(Node node, Node self) {
-        return node.isSameProcessAs(self) || reachable.test(node);
+        return node.isSameProcessAs(self) || reachabilityTest.test(node);
     }
 
     @Override
@@ -220,15 +222,15 @@ public final class NodeHealth implements NodeHealthGate {
             if (!callsInFlight.remove(this)) {
                 return;
             }
-            long took = now - startNanos;
+            long tookNanos = now - startNanos;
             long timeout = attempt.task().timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
-            boolean changed = record(HealthSignal.of(outcome, took, slowAfterNanos, allotted, timeout), took);
+            boolean changed = record(HealthSignal.of(outcome, tookNanos, slowAfterNanos, allotted, timeout), tookNanos);
             if (outcome instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
-                    && took + TIMEOUT_TOLERANCE.toNanos() >= timeout
+                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout
                     && timeout >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
-                onLongCallTimeout(breaker, attempt, took);
+                onLongCallTimeout(breaker, attempt, tookNanos);
             } else if (changed) {
                 ejectAndPublish();
             }
@@ -248,12 +250,12 @@ public final class NodeHealth implements NodeHealthGate {
         }
 
         /** Records the call at most once, and returns whether the state of the node changed. */
-        private synchronized boolean record(HealthSignal signal, long took) {
+        private synchronized boolean record(HealthSignal signal, long tookNanos) {
             if (recorded) {
                 return false;
             }
             recorded = true;
-            return breaker.record(generation, signal, took, slowAfterNanos);
+            return breaker.record(generation, signal, tookNanos, slowAfterNanos);
         }
     }
 
@@ -288,6 +290,7 @@ public final class NodeHealth implements NodeHealthGate {
         String sickReason = breaker.isSick() ? breaker.currentStatus().reason() : null;
         departures.put(node.id(), new DepartedNode(breaker.circuitBreaker(), sickReason));
         if (departures.size() > MAX_DEPARTURES) {
+            // Forget the oldest departure, but never a state that an operator has forced.
             departures.values().stream()
                     .filter(departure ->
                             !NodeBreakers.isForced(departure.breaker().getState()))
@@ -300,12 +303,12 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     private NodeBreaker newBreaker(Node node) {
-        DepartedNode former = departures.remove(node.id());
-        CircuitBreaker circuitBreaker = registry.add(node, former == null ? null : former.breaker());
+        DepartedNode departedNode = departures.remove(node.id());
+        CircuitBreaker circuitBreaker = registry.add(node, departedNode == null ? null : departedNode.breaker());
         NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
-        if (former != null && former.sickReason() != null) {
+        if (departedNode != null && departedNode.sickReason() != null) {
             created.startProbing(
-                    "the node was restarted; its previous incarnation was unhealthy: " + former.sickReason());
+                    "the node was restarted; its previous incarnation was unhealthy: " + departedNode.sickReason());
         }
         return created;
     }
@@ -362,7 +365,11 @@ public final class NodeHealth implements NodeHealthGate {
         ejectAndPublish();
     }
 
-    /** An unreachable node counts as reachable again only once it reports over a link, not when the next dial is allowed. */
+    /**
+     * Updates whether a node is reachable. The transport reports a node as reachable as soon as another connection
+     * attempt is allowed, so an unreachable node must also have sent a heartbeat. A draining node is expected to
+     * disconnect, and never counts as unreachable.
+     */
     private void updateReachability(NodeBreaker breaker, boolean hasReport) {
         ClusterView current = view.get();
         boolean leaving = current.members().stream()
@@ -384,11 +391,11 @@ public final class NodeHealth implements NodeHealthGate {
                         new EjectionGuard.EjectionCandidate(node.incarnation(), breaker.isSick(), breaker.sickSince()));
             }
         }
-        EjectionGuard.EjectionDecision verdict = EjectionGuard.decide(living, settings.maxEjected());
+        EjectionGuard.EjectionDecision decision = EjectionGuard.decide(living, settings.maxEjected());
         breakers.forEach(
-                (incarnation, breaker) -> breaker.setEjected(verdict.ejected().contains(incarnation)));
-        if (verdict.panic() != panic) {
-            panic = verdict.panic();
+                (incarnation, breaker) -> breaker.setEjected(decision.ejected().contains(incarnation)));
+        if (decision.panic() != panic) {
+            panic = decision.panic();
             int sick = (int) living.stream()
                     .filter(EjectionGuard.EjectionCandidate::sick)
                     .count();

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the node or the task is responsible when a task is overdue, which means that it still runs after its
- * timeout.
+ * timeout. Without this distinction, one faulty task would take every node out of use in turn.
  *
- * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task is reported as
- * sick, and only the first node stays responsible. The history is kept for a while after the task has finished, because a slow task is
- * often retried on another node and becomes overdue there later.
+ * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task
+ * is reported as sick, and only the first node stays responsible. The history is kept for a while after the task has
+ * finished, because a slow task is often retried on another node and becomes overdue there later.
  *
  * <p>Owned by {@link NodeHealth} and guarded by its monitor.
  */
@@ -25,10 +25,13 @@ final class OverdueTaskAttribution {
     private final Clock clock;
     private final Map<String, OverdueHistory> histories = new HashMap<>();
 
+    /** The nodes on which the tasks of one name were recently overdue. */
     private static final class OverdueHistory {
         private String responsibleNode;
         private final List<String> nodes = new ArrayList<>();
+        /** The longest running time on each node on which the task is overdue now. */
         private final Map<String, Long> runningMillis = new HashMap<>();
+
         private long lastSeen;
         private @Nullable SickTask sick;
 

@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects attempts that ignore the interrupt at their timeout. After 5 seconds such an attempt is overdue and is reported in
- * heartbeats. After 10 seconds the attempt is stuck and this node is suspect: the node refuses new work and gives up its mastership
- * until the attempt has finished. A node that no other node can replace continues to work.
+ * Detects task executions (attempts) on this node that keep running although they were interrupted at their timeout.
+ * Five seconds after the timeout, such an attempt is <em>overdue</em> and is reported in heartbeats. Ten seconds after
+ * the timeout, the attempt is <em>stuck</em>. Unless {@link OverdueTaskAttribution} attributes the problem to the task,
+ * this node is then <em>suspect</em>: the node refuses new work and gives up its mastership until the attempt has
+ * finished. A node that no other node can replace continues to work.
  *
  * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
  */
@@ -34,7 +36,7 @@ public final class StuckTaskWatchdog {
     private final BooleanSupplier replaceable;
     private final Consumer<@Nullable String> yieldMastership;
 
-    private boolean yielding;
+    private boolean yieldingMastership;
     private volatile WatchdogStatus state = WatchdogStatus.HEALTHY;
 
     /**
@@ -87,7 +89,7 @@ public final class StuckTaskWatchdog {
         if (overruns.isEmpty() && before == WatchdogStatus.HEALTHY) {
             return;
         }
-        String self = nodeId.get();
+        String ownNodeId = nodeId.get();
         List<OverdueTask> overdue = new ArrayList<>();
         String suspect = null;
         int stuck = 0;
@@ -96,13 +98,13 @@ public final class StuckTaskWatchdog {
             overdue.add(new OverdueTask(
                     attempt.task().name(),
                     attempt.taskId(),
-                    self,
+                    ownNodeId,
                     overrun.runningFor().toMillis()));
             if (overrun.excess().compareTo(STUCK_AFTER) < 0) {
                 continue;
             }
             stuck++;
-            if (suspect == null && nodeResponsible.test(attempt.task().name(), self)) {
+            if (suspect == null && nodeResponsible.test(attempt.task().name(), ownNodeId)) {
                 suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
                         + ") has not finished after its timeout of "
                         + attempt.task().timeoutText() + ", although it was interrupted";
@@ -125,28 +127,28 @@ public final class StuckTaskWatchdog {
             }
             return;
         }
-        boolean refusing = replaceable.getAsBoolean();
-        executor.setSuspect(refusing ? suspect : null);
+        boolean refusesTasks = replaceable.getAsBoolean();
+        executor.setSuspect(refusesTasks ? suspect : null);
         if (before == null) {
             log.info(
                     "Node {} is suspect and {}: {}"
                             + ". The suspicion ends when the stuck tasks finish; restart the node if they never do",
                     nodeId.get(),
-                    refusing ? "accepts no tasks" : "still accepts tasks, because no other node can replace it",
+                    refusesTasks ? "accepts no tasks" : "still accepts tasks, because no other node can replace it",
                     suspect);
         }
-        if (!refusing) {
+        if (!refusesTasks) {
             // Stay a candidate. If all nodes were suspect and all yielded, the cluster would have no master.
             stopYielding();
-        } else if (!yielding) {
-            yielding = true;
+        } else if (!yieldingMastership) {
+            yieldingMastership = true;
             yieldMastership.accept("node " + nodeId.get() + " is suspect: " + suspect);
         }
     }
 
     private void stopYielding() {
-        if (yielding) {
-            yielding = false;
+        if (yieldingMastership) {
+            yieldingMastership = false;
             yieldMastership.accept(null);
         }
     }

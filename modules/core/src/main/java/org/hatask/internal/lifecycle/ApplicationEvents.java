@@ -13,8 +13,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
 
 /**
- * Publishes events to the application in order, on a dedicated thread. A listener that hangs delays only later events, and a listener
- * that throws delays nothing. Both cases are reported to operators. Thread-safe.
+ * Publishes cluster events to the application's Spring event listeners in order, on a dedicated thread. A listener that
+ * hangs delays only later events, and a listener that throws delays nothing. Both cases are reported to operators.
+ * Thread-safe.
  */
 final class ApplicationEvents implements AutoCloseable {
 
@@ -25,24 +26,27 @@ final class ApplicationEvents implements AutoCloseable {
     private final ApplicationEventPublisher publisher;
     private final Loop loop;
     private final CoordinationProblems problems;
-    private final ThreadPoolExecutor thread;
+    private final ThreadPoolExecutor eventThread;
 
     /** The event that the application's listeners are handling now, or null. */
     private volatile @Nullable Object currentEvent;
 
-    /** Creates a publisher that schedules its checks for hanging listeners on {@code loop}. */
+    /**
+     * Creates a publisher that schedules its checks for hanging listeners on {@code loop}, the single thread that runs
+     * this node's coordination logic.
+     */
     ApplicationEvents(ApplicationEventPublisher publisher, Loop loop, CoordinationProblems problems) {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
-        this.thread = DaemonThreads.newSerialExecutor("ha-application-events-");
-        thread.setRejectedExecutionHandler(
+        this.eventThread = DaemonThreads.newSerialExecutor("ha-application-events-");
+        eventThread.setRejectedExecutionHandler(
                 (task, closed) -> log.trace("Dropped an application event, because the publisher is closed"));
     }
 
     /** Queues an event. {@code stillTrue} is evaluated just before delivery, and the event is dropped if the result is false. */
     void publish(Object event, BooleanSupplier stillTrue) {
-        thread.execute(() -> {
+        eventThread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
                 currentEvent = event;
                 loop.schedule(SLOW_LISTENER_THRESHOLD, () -> warnIfStillRunning(event));
@@ -83,6 +87,6 @@ final class ApplicationEvents implements AutoCloseable {
     /** Rejects new events. Queued events are still delivered. */
     @Override
     public void close() {
-        thread.shutdown();
+        eventThread.shutdown();
     }
 }

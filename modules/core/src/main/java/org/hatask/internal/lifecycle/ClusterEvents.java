@@ -43,7 +43,10 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     private final String clusterName;
     private final ApplicationEvents applicationEvents;
 
-    /** A new object for each promotion of this node, or null while this node is not master. */
+    /**
+     * Identifies the current promotion of this node to master, or is null while this node is not master. The
+     * application receives a {@link MasterLostEvent} only if it has received the matching {@link MasterGainedEvent}.
+     */
     private volatile @Nullable GainedEventDelivery currentPromotion;
 
     private static final class GainedEventDelivery {
@@ -54,7 +57,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     /**
      * Creates the publisher.
      *
-     * @param loop the coordination loop of this node
+     * @param loop the single thread that runs this node's coordination logic
      * @param problems reports hanging and failing listeners to operators
      */
     public ClusterEvents(
@@ -187,7 +190,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
             log.warn(
                     "{} of {} nodes of cluster '{}' look sick to this node. The cause may be a shared dependency or this node,"
                             + " so no node is ejected (panic mode)."
-                            + " The sick nodes keep receiving calls. Check the failing tasks in /actuator/ha/tasks",
+                            + " The sick nodes, whose calls are slow or unanswered, keep receiving calls. Check the failing tasks in /actuator/ha/tasks",
                     sick,
                     living,
                     clusterName);
@@ -199,11 +202,11 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
         }
     }
 
-    /** Logs that a task is overdue on several nodes. */
+    /** Logs that a task has run past its timeout on several nodes. */
     public void sickTaskDetected(SickTask task) {
         log.warn(
                 "Task {} is overdue on nodes {} of cluster '{}'. The task is the likely cause, so no further node is "
-                        + "ejected because of this task."
+                        + "ejected (excluded from calls) because of this task."
                         + " Find out why the task runs past its timeout and ignores the interrupt",
                 task.task(),
                 task.nodes(),

@@ -23,15 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that the process of another node has died, without waiting for its session to expire. Every node keeps a link (a
- * network connection) to the master
- * of the cluster and to a few other members, and the master keeps links to the masters of groups. A link closes when the peer's process
- * dies. If a new connection is then refused, a master is deposed (loses its mastership), and any member is reported to {@link CrashWitnesses}.
+ * Detects that the process of another node has died, without waiting for its session in the coordination store to
+ * expire, so that other nodes take over its work sooner. Every node keeps a link (a network connection) to the master
+ * of the cluster and to a few other members, which are its <em>watched</em> nodes. The master of the cluster also
+ * watches the masters of groups, which are separate masterships for some tasks. A link closes when the peer's process
+ * dies. If a new connection is then refused, the node is reported: a master to the election, which may depose it (end
+ * its mastership), and a neighbour in the ring of members to {@link CrashWitnesses}.
  *
- * <p>A paused, overloaded or disconnected process does not refuse connections. A refusal at an address that this node has never reached
- * is ignored, because the address may be wrong.
+ * <p>A paused, overloaded or disconnected process does not refuse connections. A refusal at an address that this node
+ * has never reached is ignored, because the address may be wrong.
  *
- * <p>Called on the threads that deliver the changes. Synchronization on this object guards the state and orders the updates of the watched nodes.
+ * <p>Called on the threads that deliver the changes. Synchronization on this object guards the state and orders the
+ * updates of the watched nodes.
  */
 public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
@@ -126,7 +129,10 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .filter(node -> !node.isSameProcessAs(view.self()));
     }
 
-    /** Returns the members after this node in the ring of incarnations. Their order is random, so neighbours rarely share a machine. */
+    /**
+     * Returns the members that follow this node when all members are sorted by incarnation id, wrapping around at the
+     * end. The ids are random, so neighbours rarely share a machine.
+     */
     private static Stream<Node> neighbours(ClusterView view) {
         String self = view.self().incarnation();
         return view.members().stream()
@@ -136,15 +142,19 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .limit(NEIGHBOURS);
     }
 
+    /**
+     * Returns the masters that this node watches: the masters of groups if this node is master of the cluster, and
+     * otherwise the master of the cluster.
+     */
     private List<Node> masters(ClusterView view) {
-        Master current = view.master();
-        if (current == null) {
+        Master currentMaster = view.master();
+        if (currentMaster == null) {
             Node last = lastKnownMaster;
             return last == null
                     ? List.of()
                     : view.members().stream().filter(last::isSameProcessAs).toList();
         }
-        if (current.is(view.self())) {
+        if (currentMaster.is(view.self())) {
             lastKnownMaster = null;
             Set<Assignment.Leader> leaders = view.assignment().leaders();
             return view.members().stream()
@@ -165,8 +175,9 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 onNeighbourChecked.accept(target, true);
             }
             if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
-                reachedIncarnations.remove(
-                        target.incarnation()); // If the node is elected later, the node must be alive.
+                // If the target is elected later, it is alive after all, and must be reached again before a refusal
+                // counts.
+                reachedIncarnations.remove(target.incarnation());
                 return;
             }
             wasReached = reachedIncarnations.contains(target.incarnation());
@@ -175,19 +186,19 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
             }
         }
         ClusterView view = cluster.view();
-        Master current = view.master();
+        Master currentMaster = view.master();
         if (!wasReached) {
             log.warn(
                     "Master {} refuses connections at its advertised address {} and was never reached there. Calls from this "
                             + "node to the master fail. If the address is wrong for this machine, set ha.node.host on the master",
                     target.id(),
                     target.uri());
-        } else if (current != null && current.is(target)) {
-            election.reportMasterDead(current);
-        } else if (current != null && current.is(view.self())) {
+        } else if (currentMaster != null && currentMaster.is(target)) {
+            election.reportMasterDead(currentMaster);
+        } else if (currentMaster != null && currentMaster.is(view.self())) {
             synchronized (this) {
-                reachedIncarnations.remove(
-                        target.incarnation()); // Avoid deposing the node repeatedly if the node is alive.
+                // Avoid deposing the target repeatedly if it is alive.
+                reachedIncarnations.remove(target.incarnation());
                 warnedIncarnations.add(target.incarnation()); // The address was correct, so do not warn.
             }
             onGroupMasterDied.accept(target);
@@ -200,9 +211,9 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
             reachedIncarnations.add(target.incarnation());
             onNeighbourChecked.accept(target, false);
         }
-        Master current = cluster.view().master();
-        if (current != null && current.is(target)) {
-            election.reportMasterAlive(current);
+        Master currentMaster = cluster.view().master();
+        if (currentMaster != null && currentMaster.is(target)) {
+            election.reportMasterAlive(currentMaster);
         }
     }
 }

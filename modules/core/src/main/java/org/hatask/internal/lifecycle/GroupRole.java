@@ -11,8 +11,10 @@ import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 
 /**
- * Stops or drains the master tasks of a partition when this node loses or hands over the partition, and reports changes of ownership.
- * Admission is not handled here, because the executor checks the mastership before starting a task.
+ * A <em>group</em> is a separate mastership for some tasks, and is split into <em>partitions</em> that each have their
+ * own master. This class stops or drains the {@code MASTER} tasks of a partition when this node loses or hands over the
+ * partition, and reports changes of ownership. Gaining a partition needs no further step, because the executor checks
+ * the mastership before starting a task.
  */
 public final class GroupRole implements GroupListener {
 
@@ -37,6 +39,7 @@ public final class GroupRole implements GroupListener {
 
     @Override
     public void onGained(Map<Partition, Long> epochs) {
+        // The assignment records the cause of each change under the epoch that the change started.
         String cause = cluster.view().assignment().changes().entrySet().stream()
                 .filter(change -> epochs.containsValue(change.getKey()))
                 .map(change -> change.getValue().cause())

@@ -17,7 +17,10 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.BalanceSettings;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link HaCluster} bean that applications inject. Translates the latest cluster view into the public API types. Thread-safe. */
+/**
+ * The {@link HaCluster} bean that applications inject. Translates the latest {@link ClusterView}, this node's snapshot
+ * of the members and masters, into the public API types. Thread-safe.
+ */
 public final class LocalCluster implements HaCluster {
 
     private final String name;
@@ -90,6 +93,7 @@ public final class LocalCluster implements HaCluster {
         return List.copyOf(partitionsWithMaster);
     }
 
+    /** Returns the partition of a key. The empty group name stands for the mastership of the whole cluster. */
     private Partition partition(String group, @Nullable Object key) {
         return cluster.view().partition(hasGroups ? group : "", key == null ? null : BalanceSettings.key(key));
     }

@@ -21,21 +21,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the promotion and demotion of this node as master of the cluster. The <em>duties</em> ({@link
- * MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @PrimaryOnly} beans.
- * <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
+ * Carries out the promotion and demotion of this node as master of the cluster. The <em>duties</em>
+ * ({@link MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @PrimaryOnly}
+ * beans. <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
  *
  * <ul>
  *   <li>A promotion starts the duties, opens admission, and then notifies the application.
  *   <li>A demotion closes admission, interrupts the {@code MASTER} tasks, stops the duties, and then notifies the
  *       application.
- *   <li>A hand-over first drains the {@code MASTER} tasks, and then stops the duties.
+ *   <li>A hand-over, which is a planned change of the master, first lets the {@code MASTER} tasks finish (drains them),
+ *       and then stops the duties.
  * </ul>
  *
  * <p>The election calls this class on the election's thread, which must not block. Starting and stopping the duties may
  * be slow, so these steps run in order on a separate <em>transition thread</em>. The node can lose the mastership
  * between any two steps. So open admission is not enough for a task to start: the executor also checks for each task
- * that the master's lease has not expired.
+ * that the master's lease, its time-limited right to act as master, has not expired.
  */
 public final class MasterRole implements MastershipListener, Supervised {
 
@@ -56,9 +57,10 @@ public final class MasterRole implements MastershipListener, Supervised {
     private volatile boolean active;
 
     /**
-     * One uninterrupted period as master, from {@link #onGained} to the loss or hand-over. One epoch can have several
-     * periods: if the lease expires and is then renewed, the node is master again in the same epoch. The synchronized
-     * methods guard {@code ended} and {@code promotingThread}.
+     * One uninterrupted period as master, from {@link #onGained} to the loss or hand-over. An epoch is the number that
+     * increases with every new master. One epoch can have several periods: if the lease expires and is then renewed,
+     * the node is master again in the same epoch. The synchronized methods guard {@code ended} and
+     * {@code promotingThread}.
      */
     private static final class MastershipPeriod {
 
@@ -162,6 +164,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         MastershipPeriod period = new MastershipPeriod(epoch);
         latestPeriod = period;
         if (collaborators.get().duties() == MasterDuties.NONE) {
+            // No bean must start first, so waiting calls need not wait for the transition thread.
             openAdmission(period);
         }
         transitionThread.execute(() -> promote(period));
@@ -248,7 +251,7 @@ public final class MasterRole implements MastershipListener, Supervised {
             collaborators.get().duties().onDemoted(period.epoch);
         } catch (RuntimeException e) {
             log.error(
-                    "Failed to stop the master's duties of epoch {}; the demotion continues."
+                    "Failed to stop the master's duties (the @PrimaryOnly beans) of epoch {}; the demotion continues."
                             + " Some @PrimaryOnly beans may still be running. If so, restart this node",
                     period.epoch,
                     e);

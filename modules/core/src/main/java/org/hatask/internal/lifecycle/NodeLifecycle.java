@@ -30,12 +30,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Joins the cluster at startup and leaves the cluster at shutdown. This bean starts last and stops first, so the web server is running
- * during both steps.
+ * Joins the cluster at startup and leaves the cluster at shutdown. This bean starts last and stops first, so the web
+ * server is running during both steps.
  *
- * <p>The order of the steps hides a graceful shutdown from callers. The member record first shows {@code DRAINING}, which keeps new
- * work away. The running tasks then finish, and each mastership is handed over after its own tasks; see {@link Drains}. The record is
- * removed last, because other nodes take over the tasks of a node that is not a member. All steps share one deadline.
+ * <p>The order of the steps hides a graceful shutdown from callers. This node's member record, its entry in the
+ * coordination store, first shows {@code DRAINING}, which keeps new work away. The running tasks then finish, and each
+ * mastership (of the cluster or of a partition) is handed over to another node once its own tasks have finished; see
+ * {@link Drains}. The record is removed last, because other nodes take over the tasks of a node that is not a member.
+ * All steps share one deadline.
  */
 public final class NodeLifecycle implements SmartLifecycle {
 
@@ -47,7 +49,10 @@ public final class NodeLifecycle implements SmartLifecycle {
     /** The extra time for removing the member record, granted even after the deadline. */
     private static final Duration MIN_LEAVE_TIMEOUT = Duration.ofMillis(500);
 
-    /** The time in which nodes that stop together see each other's state. */
+    /**
+     * The time that nodes that stop together need to see each other's {@code DRAINING} state; see
+     * {@link #delayResignation}.
+     */
     private static final Duration RESIGNATION_DELAY = Duration.ofSeconds(1);
 
     /** The upper limit of the resignation delay while the cluster has no master. */
@@ -135,10 +140,10 @@ public final class NodeLifecycle implements SmartLifecycle {
     @Override
     public void stop() {
         Node node = cluster.view().self().withState(NodeState.DRAINING);
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         log.info("Node {} is draining; {} tasks are still in flight", node.id(), executor.inFlight());
-        long drainEnd = start + limits.timeout().toNanos();
-        long deadline = start + limits.total().plus(RELEASE_TIMEOUT).toNanos();
+        long drainDeadline = startNanos + limits.timeout().toNanos();
+        long deadline = startNanos + limits.total().plus(RELEASE_TIMEOUT).toNanos();
 
         // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
         // deadline.
@@ -147,26 +152,26 @@ public final class NodeLifecycle implements SmartLifecycle {
         membership.publishSelf();
         if (cluster.view().members().size() > 1
                 && (executor.inFlight() > 0 || linksToBusyNodes().findAny().isPresent())) {
-            delayResignation(drainEnd);
+            delayResignation(drainDeadline);
         }
         CompletableFuture<Void> groupsHandedOver = groups.resign();
-        election.resign("shutdown of " + node.id(), until(deadline));
-        await(groupsHandedOver, until(deadline));
+        election.resign("shutdown of " + node.id(), timeUntil(deadline));
+        await(groupsHandedOver, timeUntil(deadline));
         long handedOverNanos = System.nanoTime();
-        await(nodeDrain, until(deadline));
+        await(nodeDrain, timeUntil(deadline));
         transport.goAway();
-        awaitCalls.accept(until(drainEnd));
+        awaitCalls.accept(timeUntil(drainDeadline));
 
-        await(inBackground(beforeLeaving), until(deadline));
-        await(inBackground(membership::leave), until(deadline).plus(MIN_LEAVE_TIMEOUT));
+        await(inBackground(beforeLeaving), timeUntil(deadline));
+        await(inBackground(membership::leave), timeUntil(deadline).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
                 "Node {} has left cluster '{}': mastership handed over after {}, drained after {}"
                         + " (both measured from the start of the shutdown)",
                 node.id(),
                 clusterName,
-                Durations.format(Duration.ofMillis((handedOverNanos - start) / 1_000_000)),
-                Durations.format(Duration.ofMillis((System.nanoTime() - start) / 1_000_000)));
+                Durations.format(Duration.ofMillis((handedOverNanos - startNanos) / 1_000_000)),
+                Durations.format(Duration.ofMillis((System.nanoTime() - startNanos) / 1_000_000)));
     }
 
     /**
@@ -174,14 +179,17 @@ public final class NodeLifecycle implements SmartLifecycle {
      * moment at first regard each other as successors. If they all resigned at once, their running tasks would have no
      * master to call. Hand-overs to a node that is not stopping are not delayed.
      */
-    private void delayResignation(long drainEnd) {
+    private void delayResignation(long drainDeadline) {
         long deadline = System.nanoTime()
-                + Math.min(MAX_RESIGNATION_DELAY.toNanos(), until(drainEnd).toNanos() / 4);
-        await(new CompletableFuture<>(), Collections.min(List.of(RESIGNATION_DELAY, until(deadline))));
+                + Math.min(
+                        MAX_RESIGNATION_DELAY.toNanos(),
+                        timeUntil(drainDeadline).toNanos() / 4);
+        // This future never completes, so the call only waits.
+        await(new CompletableFuture<>(), Collections.min(List.of(RESIGNATION_DELAY, timeUntil(deadline))));
         for (ClusterView view = cluster.view();
-                view.master() == null && !until(deadline).isZero();
+                view.master() == null && !timeUntil(deadline).isZero();
                 view = cluster.view()) {
-            await(view.changed(), until(deadline));
+            await(view.changed(), timeUntil(deadline));
         }
     }
 
@@ -191,7 +199,7 @@ public final class NodeLifecycle implements SmartLifecycle {
                 .filter(link -> link.report() != null && link.report().inFlight() > 0);
     }
 
-    private static Duration until(long deadline) {
+    private static Duration timeUntil(long deadline) {
         return Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
     }
 
@@ -204,7 +212,10 @@ public final class NodeLifecycle implements SmartLifecycle {
     private static void await(CompletableFuture<?> step, Duration atMost) {
         step.<Boolean>handle((result, error) -> {
                     if (error != null) {
-                        log.error("A step of the shutdown failed. The node leaves the cluster anyway", error);
+                        log.error(
+                                "A step of the shutdown failed. The node leaves the cluster anyway"
+                                        + ", and other nodes take over its remaining work. The stack trace shows the step",
+                                error);
                     }
                     return true;
                 })

@@ -9,10 +9,12 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts or decrypts one direction of a link with AES-GCM. This is the CipherState of the Noise specification (section 5.1).
+ * Encrypts or decrypts one direction of a connection between two nodes with AES-GCM. This is the CipherState of the
+ * Noise Protocol Framework (section 5.1 of its specification), whose names this class uses: {@code ad} is associated
+ * data, which is authenticated but not encrypted.
  *
- * <p>The nonce is a message counter and is never sent. Decryption therefore fails if a message was dropped, repeated, reordered or
- * copied from the other direction. Not thread-safe, but may be passed between threads.
+ * <p>The nonce is a message counter and is never sent. Decryption therefore fails if a message was dropped, repeated,
+ * reordered or copied from the other direction. Not thread-safe, but may be passed between threads.
  */
 final class CipherState {
 
@@ -67,14 +69,14 @@ final class CipherState {
     }
 
     private void encrypt(byte[] ad, byte[] message) {
-        SecretKeySpec current = key;
-        if (current == null) {
+        SecretKeySpec currentKey = key;
+        if (currentKey == null) {
             return;
         }
         try {
-            init(Cipher.ENCRYPT_MODE, current, nonce, ad);
+            init(Cipher.ENCRYPT_MODE, currentKey, nonce, ad);
             cipher.doFinal(message, 0, message.length - TAG_LENGTH, message, 0);
-            incrementNonce(current);
+            incrementNonce(currentKey);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM encryption failed", e);
         }
@@ -90,28 +92,29 @@ final class CipherState {
     }
 
     ByteBuffer decryptWithAd(byte[] ad, ByteBuffer message) throws GeneralSecurityException {
-        SecretKeySpec current = key;
-        if (current == null) {
+        SecretKeySpec currentKey = key;
+        if (currentKey == null) {
             return message;
         }
-        init(Cipher.DECRYPT_MODE, current, nonce, ad);
+        init(Cipher.DECRYPT_MODE, currentKey, nonce, ad);
         ByteBuffer plaintext = ByteBuffer.allocate(Math.max(0, message.remaining() - TAG_LENGTH));
         cipher.doFinal(message, plaintext);
-        incrementNonce(current);
+        incrementNonce(currentKey);
         return plaintext.flip();
     }
 
-    private void incrementNonce(SecretKeySpec current) throws GeneralSecurityException {
+    private void incrementNonce(SecretKeySpec currentKey) throws GeneralSecurityException {
         nonce++;
         if (nonce % MESSAGES_PER_KEY == 0) {
-            init(Cipher.ENCRYPT_MODE, current, REKEY_NONCE, EMPTY);
+            init(Cipher.ENCRYPT_MODE, currentKey, REKEY_NONCE, EMPTY);
             key = new SecretKeySpec(cipher.doFinal(new byte[32]), 0, 32, "AES");
         }
     }
 
-    private void init(int mode, SecretKeySpec current, long number, byte[] ad) throws GeneralSecurityException {
-        byte[] iv = ByteBuffer.allocate(12).putLong(4, number).array();
-        cipher.init(mode, current, new GCMParameterSpec(8 * TAG_LENGTH, iv));
+    private void init(int mode, SecretKeySpec currentKey, long messageNonce, byte[] ad)
+            throws GeneralSecurityException {
+        byte[] iv = ByteBuffer.allocate(12).putLong(4, messageNonce).array();
+        cipher.init(mode, currentKey, new GCMParameterSpec(8 * TAG_LENGTH, iv));
         if (ad.length > 0) {
             cipher.updateAAD(ad);
         }

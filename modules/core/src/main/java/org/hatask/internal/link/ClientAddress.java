@@ -7,12 +7,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remote address of a request, as reported by the web server. Behind a proxy the value comes from a header and cannot be trusted.
- * Only valid IP addresses are therefore logged, and all other values count as one client.
+ * The address of a client that tries to open a link, as reported by the web server. Used to log refused attempts and to
+ * limit those log lines per client. Behind a proxy the value comes from a header and cannot be trusted. Only valid IP
+ * addresses are therefore logged, and all other values count as one client.
  *
  * @param text the address for log messages
- * @param group the key that identifies one client: an IPv4 address, or the /64 prefix of an IPv6 address, because one client usually
- *     controls a whole prefix
+ * @param group the key that identifies one client: an IPv4 address, or the /64 prefix of an IPv6 address, because one
+ *     client usually controls a whole prefix
  */
 record ClientAddress(String text, String group) {
 
@@ -35,6 +36,8 @@ record ClientAddress(String text, String group) {
             // A literal with a colon and hexadecimal digits never causes a DNS lookup.
             InetAddress address = InetAddress.getByName(ipv6.group(1));
             byte[] bytes = address.getAddress();
+            // Four bytes result from an IPv4 address in IPv6 notation. Otherwise the group is the first eight bytes,
+            // padded with zeros.
             return bytes.length == 4
                     ? new ClientAddress(address.getHostAddress(), address.getHostAddress())
                     : new ClientAddress(

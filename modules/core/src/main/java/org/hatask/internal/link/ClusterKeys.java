@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The cluster keys of this node. The node authenticates with the first key, and accepts any of the keys from other nodes.
+ * The shared secrets with which the nodes of a cluster authenticate each other. This node authenticates with the first
+ * key, and accepts any of the keys from other nodes, so the key can be replaced one node at a time.
  *
  * @param all at least one key; callers must not modify the arrays
  */
@@ -17,12 +18,12 @@ public record ClusterKeys(List<byte[]> all) {
         all = List.copyOf(all);
     }
 
-    public static ClusterKeys of(byte[] primary, byte[]... accepted) {
+    public static ClusterKeys of(byte[] ownKey, byte[]... accepted) {
         return new ClusterKeys(
-                Stream.concat(Stream.of(primary), Stream.of(accepted)).toList());
+                Stream.concat(Stream.of(ownKey), Stream.of(accepted)).toList());
     }
 
-    /** Returns the key with which this node authenticates. */
+    /** Returns the key with which this node authenticates. The name is unrelated to the primary (master) node. */
     byte[] primary() {
         return all.get(0);
     }

@@ -4,18 +4,22 @@ import java.net.ConnectException;
 import java.net.URI;
 import java.util.concurrent.ExecutionException;
 
-/** Opens connections to other nodes. Implementations are thread-safe. */
+/**
+ * Opens the connections to other nodes on which links are then established: {@link LinkClient} over the network, and
+ * {@link MemoryPort} within one JVM. Implementations are thread-safe.
+ */
 interface Connector {
 
     /** Initializes the resources for the first connection in advance. May block. */
     default void prepare() {}
 
     /**
-     * Opens a connection, attaches the endpoint, and blocks until the connection is open. An interrupt aborts the attempt.
+     * Opens a connection, attaches the endpoint, and blocks until the connection is open. An interrupt aborts the
+     * attempt.
      *
      * @param uri the WebSocket address of the peer
      * @param tls the settings for a {@code wss} address
-     * @param greeting the value of {@link Handshake#HEADER}
+     * @param greeting the first handshake message, sent as {@link Handshake#HEADER}
      * @param endpoint receives the events of the connection
      * @throws ExecutionException if connecting fails; {@link DialError} classifies the cause
      * @throws ConnectException if no process listens at the address

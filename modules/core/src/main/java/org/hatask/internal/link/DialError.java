@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Describes why a connection could not be opened. The server at the address is not authenticated, so the description contains nothing
- * from the response except the HTTP status.
+ * Describes why a dial, which is an attempt to open a link to another node, has failed. The server at the address is
+ * not authenticated, so the description contains nothing from the response except the HTTP status.
  *
  * @param reason the cause and, if there is one, the remedy; completes the sentence "no connection to node X: ..."
- * @param failure the kind of failure, which determines the backoff
+ * @param failure the kind of failure, which determines the delay before the next dial
  * @param expected whether the error is normal after a crash or a network outage, and so needs no warning
  */
 record DialError(String reason, DialFailure failure, boolean expected) {
@@ -40,10 +40,14 @@ record DialError(String reason, DialFailure failure, boolean expected) {
         if (isRefused(error)) {
             return new DialError("connection refused", DialFailure.REFUSED, true);
         }
-        SSLException tls = find(error, SSLException.class);
-        if (tls != null) {
-            boolean broken = find(error, EOFException.class) != null || find(error, SocketException.class) != null;
-            return new DialError(tlsReason(error, tls, target), broken ? DialFailure.BROKEN : DialFailure.OTHER, false);
+        SSLException tlsError = find(error, SSLException.class);
+        if (tlsError != null) {
+            boolean connectionBroke =
+                    find(error, EOFException.class) != null || find(error, SocketException.class) != null;
+            return new DialError(
+                    tlsReason(error, tlsError, target),
+                    connectionBroke ? DialFailure.BROKEN : DialFailure.OTHER,
+                    false);
         }
         if (find(error, TimeoutException.class) != null || find(error, HttpTimeoutException.class) != null) {
             return new DialError("the connection attempt timed out", DialFailure.OTHER, true);
@@ -76,7 +80,7 @@ record DialError(String reason, DialFailure failure, boolean expected) {
         return new DialError(reason, DialFailure.OTHER, false);
     }
 
-    private static String tlsReason(Throwable error, SSLException tls, Node target) {
+    private static String tlsReason(Throwable error, SSLException tlsError, Node target) {
         CertificateException expired = find(error, CertificateExpiredException.class);
         if (expired != null) {
             return "the peer's TLS certificate has expired (" + expired.getMessage() + "); renew the certificate on "
@@ -92,12 +96,13 @@ record DialError(String reason, DialFailure failure, boolean expected) {
                     + " the server's SSL bundle if that property is not set";
         }
         CertificateException certificate = find(error, CertificateException.class);
+        // The first letter is omitted, because the JDK's messages use both "Subject" and "subject".
         if (certificate != null && String.valueOf(certificate.getMessage()).contains("ubject alternative")) {
             return "the peer's TLS certificate is not valid for " + target.uri().getHost()
                     + "; issue a certificate with that subject alternative name, or set ha.node.host on " + target.id()
                     + " to a name in the certificate";
         }
-        String message = String.valueOf(tls.getMessage());
+        String message = String.valueOf(tlsError.getMessage());
         if (message.contains("fatal alert")) {
             return "the peer aborted the TLS handshake (" + message
                     + "); if the peer requires client certificates, it must trust the certificate in ha.link.ssl.bundle, or in "

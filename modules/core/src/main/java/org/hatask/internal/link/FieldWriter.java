@@ -2,7 +2,10 @@ package org.hatask.internal.link;
 
 import java.nio.ByteBuffer;
 
-/** Writes big-endian fields into a growing buffer. Not thread-safe. */
+/**
+ * Builds one encoded {@link Frame} for {@link FrameCodec}, by writing big-endian fields into a growing buffer. Not
+ * thread-safe.
+ */
 final class FieldWriter {
 
     private ByteBuffer buffer = ByteBuffer.allocate(128);

@@ -5,8 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a frame from its fragments. The first fragment contains the total length, so the memory for the whole frame is reserved
- * at the start. If the reservation fails, the fragments are read and discarded. Owned by the thread that reads the connection.
+ * Reassembles a large {@link Frame}, which the sender has split into fragments so that it does not delay small frames.
+ * The first fragment contains the total length, so the memory for the whole frame is reserved at the start. If the
+ * reservation fails, the fragments are read and discarded. Owned by the thread that reads the connection.
  */
 final class FragmentedFrame {
 
@@ -44,6 +45,7 @@ final class FragmentedFrame {
             throw new MalformedFrameException("a truncated frame fragment");
         }
         ByteBuffer head = ByteBuffer.wrap(first);
+        // The length field does not count its own four bytes.
         long length = 4L + head.getInt();
         if (length < first.length || length > maxLength) {
             throw new MalformedFrameException(

@@ -4,10 +4,16 @@ import java.util.Map;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 
-/** A unit of the protocol on an established link. {@code docs/wire-protocol.md} specifies the encoding. */
+/**
+ * A unit of the protocol that two nodes speak on an established connection ({@link Link}). One WebSocket message
+ * carries one or more frames. {@code docs/wire-protocol.md} specifies the encoding.
+ */
 sealed interface Frame {
 
-    /** The response to one call. The calling process chooses the correlation id and uses each id once. */
+    /**
+     * The response to one call. The correlation id matches the response to its call. The calling process chooses the id
+     * and uses each id once.
+     */
     sealed interface CallResponse extends Frame {
         long correlationId();
     }
@@ -52,7 +58,10 @@ sealed interface Frame {
     /** The attempt was cancelled. */
     record Cancelled(long correlationId) implements CallResponse {}
 
-    /** Queries the outcome of a call that was sent over another link. The response is the response to that call. */
+    /**
+     * Queries the outcome of a call that was sent over another link, which has since broken. The receiver replies with
+     * the {@link CallResponse} of that call.
+     */
     record Ask(long correlationId) implements Frame {}
 
     /** Requests that a call be cancelled, because the caller no longer waits for the response. */
@@ -85,7 +94,7 @@ sealed interface Frame {
     /** The sender's task statistics, in response to a {@link Poll}. */
     record Statistics(byte[] json) implements Frame {}
 
-    /** The sender accepts no new calls, but still responds to the running calls. */
+    /** The sender is stopping. It accepts no new calls, but still responds to the running calls. */
     record GoAway() implements Frame {}
 
     /** Acknowledges {@link GoAway}. The sender of this frame sends no further calls. */

@@ -13,8 +13,9 @@ import org.hatask.internal.failure.OverdueTask;
 import org.hatask.internal.text.OneLine;
 
 /**
- * Encodes and decodes frames: {@code int length | byte type | fields}, big-endian. Decoding checks every length against the remaining
- * input before allocating, so the memory used is proportional to the input. Stateless.
+ * Encodes and decodes the {@link Frame}s that nodes exchange: {@code int length | byte type | fields}, big-endian.
+ * Decoding checks every length against the remaining input before allocating, so the memory used is proportional to the
+ * input. Stateless.
  */
 final class FrameCodec {
 
@@ -166,6 +167,7 @@ final class FrameCodec {
         if (bytes.length <= MAX_TEXT) {
             return bytes;
         }
+        // A character takes at most four bytes in UTF-8, so this many characters always fit.
         int end = MAX_TEXT / 4;
         if (Character.isHighSurrogate(value.charAt(end - 1))) {
             end--;
@@ -250,6 +252,7 @@ final class FrameCodec {
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+        // The epoch is an optional last field.
         long epoch = in.remaining() < EPOCH_LENGTH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
         // Skip the fields that a later version may append.
         in.position(in.limit());

@@ -17,8 +17,11 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates two nodes to each other with the cluster key, and derives the session keys. This class only creates and verifies
- * messages; it does no I/O.
+ * Authenticates two nodes to each other with the cluster key, a shared secret, and derives the session keys that
+ * encrypt their connection. This class only creates and verifies messages; it does no I/O. The <em>dialler</em> is the
+ * node that opens the WebSocket connection, and the <em>acceptor</em> is the other node. The cryptography follows the
+ * Noise Protocol Framework; see {@link HandshakeState}. The <em>prologue</em> is unencrypted but authenticated, and
+ * names the offered versions, the cluster, both nodes and the dialled address.
  *
  * <pre>
  * dialler                                                              acceptor
@@ -27,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *   confirmation: an empty message, encrypted with the session key       →
  * </pre>
  *
- * <p>The dialler authenticates first, so an unauthenticated client receives nothing that is derived from the key. The confirmation
- * proves that the greeting was not a replay. Each side is one object, which one thread at a time may use.
+ * <p>The dialler authenticates first, so an unauthenticated client receives nothing that is derived from the key. The
+ * confirmation proves that the greeting was not a replay. Each side is one object, which one thread at a time may use.
  */
 final class Handshake {
 
@@ -48,7 +51,7 @@ final class Handshake {
 
     private Handshake() {}
 
-    /** Identifies one incarnation of a node. */
+    /** Identifies one incarnation of a node, which is one run from its start to its stop. */
     record PeerId(String nodeId, String incarnation) {
 
         static PeerId of(Node node) {
@@ -126,6 +129,7 @@ final class Handshake {
         VerifiedAnswer verifyAnswer(ByteBuffer message) throws FailedException {
             byte[] chosen;
             try {
+                // The payload has two bytes: the chosen version, and whether frames are encrypted.
                 chosen = noise.readSecond(ephemeralKeys, FrameCodec.readRemaining(message));
             } catch (GeneralSecurityException e) {
                 throw new FailedException(
@@ -138,6 +142,7 @@ final class Handshake {
             if (!encrypted && !isSecured(target)) {
                 throw new FailedException("the peer requested unencrypted frames on a connection without TLS");
             }
+            // Index 0 is the cipher for messages from the dialler, and index 1 for messages from the acceptor.
             CipherState[] ciphers = noise.split();
             byte[] confirmation = ciphers[0].encryptWithAd(new byte[0], new byte[0]);
             return new VerifiedAnswer(
@@ -161,6 +166,10 @@ final class Handshake {
         private final byte version;
         private final boolean encrypted;
         private final ByteBuffer id;
+        /**
+         * The ciphers for the dialler's and for the acceptor's messages, in that order. Null until
+         * {@link #createAnswer}.
+         */
         private CipherState @Nullable [] ciphers;
 
         private Acceptor(HandshakeState noise, PeerId peer, byte version, boolean encrypted, ByteBuffer id) {
@@ -183,37 +192,42 @@ final class Handshake {
                 @Nullable String greeting, List<byte[]> keys, String cluster, Node self, boolean secured)
                 throws FailedException {
             ByteBuffer decoded = decodeGreeting(greeting);
-            byte[] first = new byte[HandshakeState.OVERHEAD];
-            byte[] prologue = new byte[decoded.remaining() - first.length];
-            decoded.get(prologue).get(first);
+            byte[] firstMessage = new byte[HandshakeState.OVERHEAD];
+            byte[] prologue = new byte[decoded.remaining() - firstMessage.length];
+            decoded.get(prologue).get(firstMessage);
             byte version;
-            PeerId from;
+            PeerId sender;
             try {
                 ByteBuffer in = ByteBuffer.wrap(prologue);
                 version = chooseVersion(in);
                 String peerCluster = FrameCodec.readString(in, MAX_ID);
-                from = new PeerId(readName(in), readName(in));
+                sender = new PeerId(readName(in), readName(in));
                 PeerId target = new PeerId(readName(in), readName(in));
                 String address = FrameCodec.readString(in, MAX_ADDRESS);
                 if (in.hasRemaining()) {
                     throw new FailedException("the peer sent a malformed greeting");
                 }
-                checkIdentities(peerCluster, from, target, address, cluster, self);
+                checkIdentities(peerCluster, sender, target, address, cluster, self);
             } catch (MalformedFrameException | BufferUnderflowException e) {
                 throw new FailedException("the peer sent a malformed greeting");
             }
-            HandshakeState noise = readWithAnyKey(first, concat(LABEL, prologue), keys);
+            HandshakeState noise = readWithAnyKey(firstMessage, concat(LABEL, prologue), keys);
+            // Frames stay unencrypted only if TLS terminates in this process and this node advertises an https address.
             return new Acceptor(
-                    noise, from, version, !secured || !isSecured(self), ByteBuffer.wrap(first, 0, X25519.LENGTH));
+                    noise,
+                    sender,
+                    version,
+                    !secured || !isSecured(self),
+                    ByteBuffer.wrap(firstMessage, 0, X25519.LENGTH));
         }
 
         private static void checkIdentities(
-                String peerCluster, PeerId from, PeerId target, String address, String cluster, Node self)
+                String peerCluster, PeerId sender, PeerId target, String address, String cluster, Node self)
                 throws FailedException {
             if (!peerCluster.equals(cluster)) {
                 throw new FailedException("the peer belongs to another cluster");
             }
-            if (from.equals(PeerId.of(self))) {
+            if (sender.equals(PeerId.of(self))) {
                 throw new FailedException("this node connected to itself when it dialled " + self.uri()
                         + " to reach another node. Both nodes advertise addresses that lead to this node. Set ha.node.host on the "
                         + "other node to a unique address");
@@ -229,12 +243,12 @@ final class Handshake {
         }
 
         /** Tries each key in turn. There are only a few keys, so the greeting does not need a key id. */
-        private static HandshakeState readWithAnyKey(byte[] first, byte[] prologue, List<byte[]> keys)
+        private static HandshakeState readWithAnyKey(byte[] firstMessage, byte[] prologue, List<byte[]> keys)
                 throws FailedException {
             for (byte[] key : keys) {
                 HandshakeState noise = new HandshakeState(prologue, psk(key));
                 try {
-                    noise.readFirst(first);
+                    noise.readFirst(firstMessage);
                     return noise;
                 } catch (GeneralSecurityException e) {
                     // Try the next key.
@@ -303,8 +317,8 @@ final class Handshake {
         return out.toByteArray();
     }
 
-    static String encodeGreeting(byte[] prologue, byte[] first) {
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(concat(prologue, first));
+    static String encodeGreeting(byte[] prologue, byte[] firstMessage) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(concat(prologue, firstMessage));
     }
 
     private static ByteBuffer decodeGreeting(@Nullable String greeting) throws FailedException {

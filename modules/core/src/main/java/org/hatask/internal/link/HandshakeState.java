@@ -5,8 +5,11 @@ import java.security.KeyPair;
 import java.util.Arrays;
 
 /**
- * Implements the HandshakeState of the Noise specification (section 5.3) for the only pattern that links use. The initiator proves that
- * it has the pre-shared key before the responder sends anything. Both sides use ephemeral key pairs. Not thread-safe.
+ * Performs the cryptography of the {@link Handshake}. Implements the HandshakeState of the Noise Protocol Framework
+ * (section 5.3 of its specification) for the only pattern that links use. The initiator proves that it has the
+ * pre-shared key before the responder sends anything. In the pattern, {@code psk} is the pre-shared key, {@code e} a
+ * public key that is generated for this handshake, and {@code ee} the Diffie-Hellman secret of both such keys. Not
+ * thread-safe.
  *
  * <pre>
  * NNpsk0:
@@ -48,9 +51,9 @@ final class HandshakeState {
 
     /** Creates the responder's message. */
     byte[] writeSecond(KeyPair ephemeralKeys, byte[] payload) throws GeneralSecurityException {
-        byte[] key = mix(ephemeralKeys);
+        byte[] ownPublicKey = mix(ephemeralKeys);
         symmetric.mixKey(X25519.agree(ephemeralKeys.getPrivate(), remotePublicKey));
-        return write(key, payload);
+        return write(ownPublicKey, payload);
     }
 
     /** Verifies the responder's message and returns the payload. */
@@ -70,9 +73,9 @@ final class HandshakeState {
     }
 
     private byte[] mix(KeyPair ephemeralKeys) {
-        byte[] key = X25519.bytes(ephemeralKeys.getPublic());
-        mix(key);
-        return key;
+        byte[] ownPublicKey = X25519.bytes(ephemeralKeys.getPublic());
+        mix(ownPublicKey);
+        return ownPublicKey;
     }
 
     private void mixRemoteKey(byte[] message) throws GeneralSecurityException {
@@ -89,8 +92,8 @@ final class HandshakeState {
         symmetric.mixKey(publicKey);
     }
 
-    private byte[] write(byte[] key, byte[] payload) {
-        return Handshake.concat(key, symmetric.encryptAndHash(payload));
+    private byte[] write(byte[] ownPublicKey, byte[] payload) {
+        return Handshake.concat(ownPublicKey, symmetric.encryptAndHash(payload));
     }
 
     private byte[] read(byte[] message) throws GeneralSecurityException {

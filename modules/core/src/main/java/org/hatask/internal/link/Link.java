@@ -25,21 +25,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An authenticated connection to one peer, which carries calls in both directions. The link is <em>dialled</em> if this
- * node opened it, and <em>accepted</em> if the peer did.
+ * An authenticated WebSocket connection to another node, the <em>peer</em>, which carries task calls in both
+ * directions. The link is <em>dialled</em> if this node opened it, and <em>accepted</em> if the peer did. An accepted
+ * link arrives through the application's web server. Each message on the connection contains one or more
+ * {@link Frame}s. A <em>pending</em> call is a call of this node that awaits its response, and an <em>incoming</em>
+ * call is a call of the peer that this node has not answered yet.
  *
- * <p>A link is created after the handshake and is closed once. Closing completes this node's pending calls as not sent or unknown. The
- * peer's calls keep running, and {@link ServedCalls} caches their responses so that the peer can query them over another link.
+ * <p>A link is created after the {@link Handshake} and is never reopened. Closing completes each pending call with
+ * {@link Outcome.NotSent}, or with {@link Outcome.Unknown} if the call may have reached the peer. The incoming calls
+ * keep running, and {@link ServedCalls} caches their responses so that the peer can query them over another link.
  *
- * <p>The thread that reads the connection handles all incoming messages and never blocks. All other methods may run on any thread.
+ * <p>The thread that reads the connection handles all incoming messages and never blocks. All other methods may run on
+ * any thread.
  */
 final class Link {
 
     private static final Logger log = LoggerFactory.getLogger(Link.class);
 
     /**
-     * Multiplies the heartbeat timeout of an accepted link. The web server's request threads read such a link, so missing heartbeats
-     * may only mean that this node is busy. The timeout is still finite, because two busy nodes could otherwise deadlock.
+     * Multiplies the heartbeat timeout of an accepted link. Such a link is read by the threads that also serve the
+     * application's HTTP requests, so missing heartbeats may only mean that all of those threads are busy. The timeout
+     * is still finite: on two nodes, all of those threads could be waiting for responses that no thread is free to
+     * read.
      */
     private static final int ACCEPTED_TIMEOUT_FACTOR = 4;
 
@@ -50,18 +57,18 @@ final class Link {
     private final boolean dialled;
     private final Wire wire;
     private final Outbox outbox;
-    private final CipherState cipher;
+    private final CipherState receiveCipher;
     private final LinkMemoryBudget.PeerAccount memory;
     private final LinkContext context;
     private final LinkSettings settings;
     private final LongSupplier nanoTime;
-    private final Instant since = Instant.now();
+    private final Instant establishedAt = Instant.now();
     private final long createdNanos;
 
     private final Map<Long, PendingCall> pendingCalls = new ConcurrentHashMap<>();
     private final Map<Long, Frame.Call> incomingCalls = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final AtomicBoolean pollPending = new AtomicBoolean();
+    private final AtomicBoolean statisticsRequested = new AtomicBoolean();
 
     /** The number of calls that were removed from {@code incomingCalls} but whose response is not yet in the outbox. */
     private final AtomicInteger responsesInProgress = new AtomicInteger();
@@ -76,11 +83,14 @@ final class Link {
     private volatile long lastUsedNanos;
     private volatile boolean goAwayReceived;
     private volatile boolean goAwayAcknowledged;
-    private volatile @Nullable NodeReport report;
+    private volatile @Nullable NodeReport lastPeerReport;
     private volatile @Nullable ReceivedHeartbeat lastHeartbeat;
 
-    /** The peer's timestamp in its last heartbeat, and the arrival time on this link's clock. */
-    private record ReceivedHeartbeat(long sent, long atNanos) {}
+    /**
+     * The peer's timestamp in its last heartbeat, and the arrival time of that heartbeat as a value of
+     * {@link Link#ageNanos}.
+     */
+    private record ReceivedHeartbeat(long peerTimestamp, long arrivalAgeNanos) {}
 
     /** Receives the events of a link on any thread. Must not block. */
     interface LinkListener {
@@ -88,7 +98,8 @@ final class Link {
         /**
          * Reports that the link is closed. Called before the pending calls of the link are completed.
          *
-         * @param timedOut whether the cause is a heartbeat timeout
+         * @param timedOut true only if a dialled link has reached its heartbeat timeout, which shows that the peer is
+         *     unreachable. The timeout of an accepted link may be caused by this node
          */
         void onClosed(Link link, boolean timedOut);
 
@@ -119,7 +130,7 @@ final class Link {
         this.peer = agreement.peer();
         this.dialled = dialled;
         this.wire = wire;
-        this.cipher = agreement.receive();
+        this.receiveCipher = agreement.receive();
         this.memory = memory;
         this.context = context;
         this.settings = context.settings();
@@ -146,6 +157,7 @@ final class Link {
         return !closed.get();
     }
 
+    /** Returns whether the peer has announced with {@link Frame.GoAway} that it accepts no new calls. */
     boolean isLeaving() {
         return goAwayReceived;
     }
@@ -158,7 +170,7 @@ final class Link {
         String task = call.attempt().task().name();
         byte[] frame;
         try {
-            frame = FrameCodec.encode(call.frame(true));
+            frame = FrameCodec.encode(call.frame(/* traced= */ true));
             if (isTooLarge(frame)) {
                 frame = FrameCodec.encode(call.frame(false)); // Drop the trace headers rather than the call.
             }
@@ -174,8 +186,8 @@ final class Link {
         lastUsedNanos = nanoTime.getAsLong();
         pendingCalls.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
-        // Only a dialled link is written on the caller's thread. A servlet container breaks the connection if the
-        // writing thread is interrupted.
+        // The caller's thread may write the call only to a dialled link. A caller can be interrupted at any time, and a
+        // servlet container breaks an accepted connection if the writing thread is interrupted.
         Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
         if (offer != Outbox.OfferResult.ACCEPTED) {
             if (pendingCalls.remove(id) != null) {
@@ -187,12 +199,15 @@ final class Link {
             }
             return;
         }
-        // If the call is still pending, the caller has cancelled it or timed out. Notify the peer.
+        // A response, or closing the link, removes the call before completing it. If the call is still pending in this
+        // callback, the caller has therefore cancelled it or timed out, and the peer must be notified.
         call.outcome().whenComplete((outcome, error) -> {
             if (pendingCalls.remove(id) != null) {
                 byte[] cancel = FrameCodec.encode(new Frame.Cancel(id));
                 if (isLarge) {
-                    outbox.offerBehindLarge(cancel, responseQueueLimit());
+                    // A large call is sent in fragments, which small frames overtake. The cancellation must not arrive
+                    // before the call.
+                    outbox.offerBehindLarge(cancel, nonCallQueueLimit());
                 } else {
                     send(cancel);
                 }
@@ -219,11 +234,15 @@ final class Link {
             return new Outcome.Refused(
                     refused.refusal(), refused.message(), Duration.ofMillis(refused.retryAfterMillis()));
         } else if (response instanceof Frame.Unknown unknown) {
-            return new Outcome.Unknown(unknown.message(), unknown.cause(), 0);
+            return new Outcome.Unknown(unknown.message(), unknown.cause(), /* callId= */ 0);
         }
         return new Outcome.Cancelled();
     }
 
+    /**
+     * Deserializes a result. If that fails, the task has still succeeded, so the outcome is a success that carries the
+     * error instead of a value.
+     */
     private Outcome readResult(TaskDefinition task, byte[] json) {
         try {
             return new Outcome.Succeeded(context.codec().readResult(task, json));
@@ -257,7 +276,7 @@ final class Link {
             return;
         }
         try {
-            onMessage(FrameCodec.decodeAll(cipher.decrypt(message)));
+            onMessage(FrameCodec.decodeAll(receiveCipher.decrypt(message)));
         } catch (GeneralSecurityException e) {
             closeMalformed(new MalformedFrameException(
                     "a message that failed decryption (modified, replayed or out of order)"));
@@ -309,11 +328,11 @@ final class Link {
                 context.receiver().cancel(call, peer.nodeId());
             }
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
-            report = heartbeat.report();
+            lastPeerReport = heartbeat.report();
             context.listener().onReport(this, heartbeat.report());
             measureRoundTrip(heartbeat.timestamps());
         } else if (frame instanceof Frame.Poll) {
-            if (pollPending.compareAndSet(false, true)) {
+            if (statisticsRequested.compareAndSet(false, true)) {
                 context.listener().onPoll(this);
             }
         } else if (frame instanceof Frame.Statistics statistics) {
@@ -323,7 +342,8 @@ final class Link {
         } else if (frame instanceof Frame.GoAway) {
             goAwayReceived = true;
             context.listener().onGoAway(this);
-            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), responseQueueLimit());
+            // The acknowledgement promises that no call follows, so it must be sent after all queued calls.
+            outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), nonCallQueueLimit());
         } else if (frame instanceof Frame.GoAwayAck) {
             goAwayAcknowledged = true;
         } else {
@@ -353,6 +373,7 @@ final class Link {
         }
     }
 
+    /** Reserves the memory for a frame that arrives in fragments. Returns false if the frame must be discarded. */
     private boolean reserveMemory(boolean isCall, long correlationId, int length) {
         if (!isCall && pendingCalls.containsKey(correlationId)) {
             memory.forceReserve(length); // An awaited response is never refused, because it is sent only once.
@@ -376,6 +397,7 @@ final class Link {
         }
     }
 
+    /** Refuses an incoming call that does not fit into the {@link LinkMemoryBudget}. */
     private void refuseOverBudget(long id) {
         String reason = "the node's memory limit for pending calls is reached (ha.link.max-waiting)";
         send(FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, BUSY_RETRY_AFTER_MILLIS, reason)));
@@ -406,10 +428,12 @@ final class Link {
     private boolean register(Frame.Call call) throws MalformedFrameException {
         long id = call.correlationId();
         if (incomingCalls.putIfAbsent(id, call) != null) {
+            // The log puts "the peer sent" before this text.
             throw new MalformedFrameException("the correlation id of a running call");
         }
         lastUsedNanos = nanoTime.getAsLong();
         if (incomingCalls.size() > settings.maxServed()) {
+            // The caller reports this text, so "this node" means the caller.
             String reason = "more than " + settings.maxServed() + " calls from this node are in progress on one link";
             sendResponse(id, FrameCodec.encode(new Frame.Refused(id, Refusal.BUSY, 0, reason)));
             return false;
@@ -419,6 +443,8 @@ final class Link {
             throw new MalformedFrameException("a correlation id that was used before");
         }
         if (registration == ServedCalls.RegistrationResult.DENIED) {
+            // The caller's outcome query overtook this call and was answered with "not received". The caller may have
+            // retried elsewhere, so the call must not run.
             sendResponse(id, ServedCalls.notReceived(id));
         }
         return registration == ServedCalls.RegistrationResult.NEW;
@@ -434,6 +460,9 @@ final class Link {
         incomingCalls.remove(call.correlationId());
     }
 
+    /**
+     * Encodes a response. A response above the size limit is replaced by a result that only reports the excess size.
+     */
     private byte[] encode(Frame.CallResponse response) {
         byte[] frame = FrameCodec.encode(response);
         if (!isTooLarge(frame)) {
@@ -450,7 +479,7 @@ final class Link {
         try {
             incomingCalls.remove(id);
             lastUsedNanos = nanoTime.getAsLong();
-            if (send(frame, true) == Outbox.OfferResult.CLOSED) {
+            if (send(frame, /* directly= */ true) == Outbox.OfferResult.CLOSED) {
                 log.debug("Could not send a response to node {}, because the link is closed", peer.nodeId());
             }
         } finally {
@@ -478,16 +507,23 @@ final class Link {
         send(frame, false);
     }
 
-    private long responseQueueLimit() {
+    /**
+     * Returns the bytes that may be queued when a response or control frame is added. The limit exceeds that for calls,
+     * so that calls alone cannot fill the queue.
+     */
+    private long nonCallQueueLimit() {
         return 4L * settings.sendQueueSize();
     }
 
     /**
-     * Queues a response or a control frame. These frames cannot be retried, so they have a higher queue limit than calls. If even that
-     * limit is exceeded, the peer has stopped reading, and the link is closed.
+     * Queues a response or a control frame. These frames cannot be retried, so they have a higher queue limit than
+     * calls. If even that limit is exceeded, the peer has stopped reading, and the link is closed.
+     *
+     * @param directly whether the current thread may write to the socket; the outbox ignores this if the thread is
+     *     already interrupted
      */
     private Outbox.OfferResult send(byte[] frame, boolean directly) {
-        Outbox.OfferResult offer = outbox.offer(frame, null, responseQueueLimit(), directly);
+        Outbox.OfferResult offer = outbox.offer(frame, null, nonCallQueueLimit(), directly);
         if (offer == Outbox.OfferResult.FULL) {
             log.warn(
                     "Closing the link to {}: the send queue is full, because the peer does not read its responses"
@@ -506,7 +542,7 @@ final class Link {
                 heartbeat,
                 last == null
                         ? new Frame.RoundTripTimestamps(now, 0, 0)
-                        : new Frame.RoundTripTimestamps(now, last.sent(), now - last.atNanos())));
+                        : new Frame.RoundTripTimestamps(now, last.peerTimestamp(), now - last.arrivalAgeNanos())));
     }
 
     /** Responds to a poll. Skips statistics that exceed the size limit, because the peer would close the link. */
@@ -517,7 +553,7 @@ final class Link {
                 send(frame);
             }
         } finally {
-            pollPending.set(false);
+            statisticsRequested.set(false);
         }
     }
 
@@ -526,7 +562,11 @@ final class Link {
         return nanoTime.getAsLong() - createdNanos + 1;
     }
 
-    /** Computes the round-trip time on the reading thread. The timestamps come from the peer, so impossible values are ignored. */
+    /**
+     * Computes the round-trip time on the reading thread: the age of this node's timestamp that the peer has returned
+     * ({@code echo}), minus the time for which the peer kept it ({@code held}). The timestamps come from the peer, so
+     * impossible values are ignored.
+     */
     private void measureRoundTrip(Frame.RoundTripTimestamps timestamps) {
         long now = ageNanos();
         lastHeartbeat = new ReceivedHeartbeat(timestamps.sent(), now);
@@ -547,7 +587,8 @@ final class Link {
         Duration limit = dialled
                 ? settings.heartbeatTimeout()
                 : settings.heartbeatTimeout().multipliedBy(ACCEPTED_TIMEOUT_FACTOR);
-        if (now - lastReceivedNanos > limit.toNanos() && markClosed(dialled)) {
+        // Only the timeout of a dialled link counts against the peer; see ACCEPTED_TIMEOUT_FACTOR.
+        if (now - lastReceivedNanos > limit.toNanos() && markClosed(/* timedOut= */ dialled)) {
             log.info(
                     "No heartbeat from node {} for {}; closing the link. A new link is opened when the node responds again",
                     peer.nodeId(),
@@ -558,8 +599,9 @@ final class Link {
     }
 
     /**
-     * Applies a shorter timeout after another link to the same peer has timed out. The peer is then the likely cause, not busy request
-     * threads on this node.
+     * Applies a shorter timeout after another link to the same peer has timed out. The peer is then the likely cause,
+     * not busy request threads on this node. The limit is one interval below the normal timeout, because the last
+     * heartbeats on the two links may have arrived up to one interval apart.
      */
     void closeIfAlsoTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());
@@ -589,6 +631,7 @@ final class Link {
         }
     }
 
+    /** Marks the link as closed and notifies the listener. Returns false if the link was already closed. */
     private boolean markClosed(boolean timedOut) {
         if (!closed.compareAndSet(false, true)) {
             return false;
@@ -603,8 +646,9 @@ final class Link {
         for (Long id : pendingCalls.keySet()) {
             PendingCall call = pendingCalls.remove(id);
             if (call != null) {
-                Outcome outcome =
-                        call.isWritten() ? new Outcome.Unknown(reason, false, id) : new Outcome.NotSent(reason);
+                Outcome outcome = call.isWritten()
+                        ? new Outcome.Unknown(reason, /* timedOut= */ false, id)
+                        : new Outcome.NotSent(reason);
                 call.outcome().complete(outcome);
             }
         }
@@ -618,12 +662,12 @@ final class Link {
                 peer.nodeId(),
                 peer.incarnation(),
                 dialled,
-                since,
+                establishedAt,
                 pendingCalls.size(),
                 incomingCalls.size(),
                 Instant.now().minusNanos(silentNanos),
                 goAwayReceived,
-                report);
+                lastPeerReport);
     }
 
     @Override

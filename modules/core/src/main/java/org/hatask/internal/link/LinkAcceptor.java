@@ -12,11 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts the links that other nodes open. A connection that does not authenticate uses a few kilobytes of memory, and
- * is closed after the connect timeout.
+ * Accepts the links (authenticated connections) that other nodes open. The web server's filter passes each WebSocket
+ * upgrade request here, with its <em>greeting</em>, the first message of the {@link Handshake}. A connection that does
+ * not authenticate uses a few kilobytes of memory, and is closed after the connect timeout.
  *
- * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class owns the
- * {@code ha-link-close} threads, because closing a session blocks in servlet containers.
+ * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class
+ * owns the {@code ha-link-close} threads, because closing a session blocks in servlet containers.
  */
 final class LinkAcceptor {
 
@@ -90,6 +91,7 @@ final class LinkAcceptor {
 
     private void warn(ClientAddress client, String reason) {
         long now = System.nanoTime();
+        // Log at most one line per second for a client, and repeat the same reason only rarely.
         if (addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now)) {
             log.warn(
                     "Refused a link from {}: {}. If the client is a node of this cluster, it tries again, and its calls may fail until then",

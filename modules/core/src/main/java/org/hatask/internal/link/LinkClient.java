@@ -27,10 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens connections with the JDK's WebSocket client. Thread-safe; the monitor of this object guards the client pools.
+ * Opens connections to other nodes with the JDK's WebSocket client. Thread-safe; the monitor of this object guards the
+ * client pools.
  *
- * <p>Each HTTP client has one selector thread for all of its connections. Incoming messages are handled directly on that thread,
- * because a link never blocks. The thread exits when its client is no longer referenced.
+ * <p>Each HTTP client has one selector thread for all of its connections. Incoming messages are handled directly on
+ * that thread, because a link never blocks. The thread exits when its client is no longer referenced.
  */
 final class LinkClient implements Connector {
 
@@ -42,7 +43,8 @@ final class LinkClient implements Connector {
     private final Duration connectTimeout;
     private final ClientPool plainClients = new ClientPool(emptyTrustStore());
     private ClientPool tlsClients = new ClientPool(ClientTls.platformDefault());
-    private int exhaustions = HeapGuard.exhaustions();
+    /** How often the heap had been exhausted when the pools were last checked. */
+    private int seenHeapExhaustions = HeapGuard.exhaustions();
 
     /** HTTP clients with the same TLS settings. The settings of a client are fixed, so new settings need a new pool. */
     private static final class ClientPool {
@@ -97,6 +99,7 @@ final class LinkClient implements Connector {
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ConnectException) {
+                // Throws a more precise exception if the connection was refused.
                 probe(uri);
             } else if (isClosed(e)) {
                 discard(client);
@@ -135,9 +138,10 @@ final class LinkClient implements Connector {
     }
 
     private synchronized HttpClient client(String scheme, ClientTls tls) {
-        if (exhaustions != HeapGuard.exhaustions()) {
-            // A client never recovers from an error on its thread. Healthy clients keep serving their open links.
-            exhaustions = HeapGuard.exhaustions();
+        if (seenHeapExhaustions != HeapGuard.exhaustions()) {
+            // An OutOfMemoryError may have killed the thread of a client, which never recovers. Use new clients for new
+            // links. The old clients that are healthy keep serving their open links.
+            seenHeapExhaustions = HeapGuard.exhaustions();
             plainClients.clients.clear();
             tlsClients.clients.clear();
         }

@@ -27,11 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens links to other nodes, which is called dialling. Also keeps a link to each watched node, so that a crash of such
- * a node is detected quickly. The list of watched nodes is an immutable snapshot.
+ * Opens links to other nodes, which is called dialling. Also keeps a link to each <em>watched</em> node, which is a
+ * node whose crash must be detected quickly; see {@link LinkTransport#watch}. After a failed dial, the next dial waits
+ * for a delay, the <em>backoff</em>. The list of watched nodes is an immutable snapshot.
  *
- * <p>Thread-safe. {@link PeerLinks} allows one dial per peer at a time. A dial connects on one of the {@code ha-link-dial} threads,
- * which this class owns, completes its handshake on the reading thread of the connection, and times out on the link timer.
+ * <p>Thread-safe. {@link PeerLinks} allows one dial per peer at a time. A dial connects on one of the
+ * {@code ha-link-dial} threads, which this class owns, completes its handshake on the reading thread of the connection,
+ * and times out on the link timer.
  */
 final class LinkDialler {
 
@@ -51,8 +53,8 @@ final class LinkDialler {
     private final ScheduledExecutorService timer;
 
     private final ExecutorService threads = DaemonThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
-    private final LogThrottle<PeerId> warnings = new LogThrottle<>(Duration.ofMinutes(10));
-    private volatile WatchList watch = new WatchList(Map.of(), null);
+    private final LogThrottle<PeerId> warningThrottle = new LogThrottle<>(Duration.ofMinutes(10));
+    private volatile WatchList watchList = new WatchList(Map.of(), null);
 
     LinkDialler(
             Handshake.LocalIdentity identity,
@@ -92,7 +94,10 @@ final class LinkDialler {
         }
     }
 
-    /** Starts the dial that {@code peer} has granted to the caller. Does not block. */
+    /**
+     * Starts a dial. The caller must have obtained the right to dial from {@code peer}, which allows one dial at a
+     * time. Does not block.
+     */
     void dial(Node target, PeerLinks peer) {
         Dial dial = new Dial(target, peer);
         FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
@@ -111,30 +116,30 @@ final class LinkDialler {
 
     /** Replaces the watched nodes; see {@link LinkTransport#watch}. */
     void watch(Collection<Node> targets, PeerWatcher watcher) {
-        Map<PeerId, Node> before = watch.targets();
+        Map<PeerId, Node> before = watchList.targets();
         Map<PeerId, Node> current = PeerId.index(targets);
-        watch = new WatchList(current, watcher);
+        watchList = new WatchList(current, watcher);
         if (!List.copyOf(current.values()).equals(List.copyOf(before.values()))) {
             current.values().forEach(target -> ensureLink(target, true));
         }
     }
 
     void redialIfWatched(PeerId id, boolean ignoreBackoff) {
-        Node target = watch.targets().get(id);
+        Node target = watchList.targets().get(id);
         if (target != null) {
             ensureLink(target, ignoreBackoff);
         }
     }
 
     private void notifyWatcher(Node target, BiConsumer<PeerWatcher, Node> event) {
-        WatchList current = watch;
+        WatchList current = watchList;
         if (current.watcher() != null && current.targets().containsKey(PeerId.of(target))) {
             event.accept(current.watcher(), target);
         }
     }
 
     void redialWatched() {
-        watch.targets().values().forEach(target -> ensureLink(target, false));
+        watchList.targets().values().forEach(target -> ensureLink(target, false));
     }
 
     /**
@@ -199,7 +204,7 @@ final class LinkDialler {
                     Objects.requireNonNull(handshake).verifyAnswer(message);
             wire.send(ByteBuffer.wrap(answer.confirmation()), problem -> {});
             finished.set(true);
-            warnings.reset(PeerId.of(target));
+            warningThrottle.reset(PeerId.of(target));
             Link link = registry.establish(answer.agreement(), true, wire);
             // Finish the dial only after the link is registered. Otherwise a call in between would start a second dial.
             peer.dialSucceeded();
@@ -218,7 +223,9 @@ final class LinkDialler {
         }
 
         private void warn(String reason) {
-            if (!finished.get() && !peer.isLeaving() && warnings.allows(PeerId.of(target), reason, System.nanoTime())) {
+            if (!finished.get()
+                    && !peer.isLeaving()
+                    && warningThrottle.allows(PeerId.of(target), reason, System.nanoTime())) {
                 log.warn("Cannot open a link to {}: {}. This node tries again when it needs the link", target, reason);
             }
         }
@@ -234,14 +241,15 @@ final class LinkDialler {
                 // Notify first, so that a dead master is reported before its callers retry.
                 notifyWatcher(target, PeerWatcher::onConnectionRefused);
             }
-            List<PendingCall> waiting = peer.dialFailed(reason, failure, System.nanoTime());
+            List<PendingCall> waitingCalls = peer.dialFailed(reason, failure, System.nanoTime());
             scheduleRedial(PeerId.of(target), peer.remainingBackoff(System.nanoTime()));
             // The peer may be able to reach this node although this node cannot reach the peer.
-            Link accepted = peer.firstOpen();
-            if (accepted != null) {
-                waiting.forEach(accepted::call);
+            Link acceptedLink = peer.firstOpen();
+            if (acceptedLink != null) {
+                waitingCalls.forEach(acceptedLink::call);
             } else {
-                waiting.forEach(call -> call.completeNotSent("no connection to " + target + ": " + reason, refused));
+                waitingCalls.forEach(
+                        call -> call.completeNotSent("no connection to " + target + ": " + reason, refused));
             }
         }
     }

@@ -9,11 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local end of a WebSocket connection, independent of the WebSocket library. The endpoint first runs the handshake and then passes
- * all messages to the {@link Link}.
+ * The local end of a WebSocket connection between two nodes, independent of the WebSocket library. The endpoint first
+ * runs the {@link Handshake}, which authenticates the other node (the peer), and then passes all messages to the
+ * {@link Link}.
  *
- * <p>The reading thread delivers the parts of messages in order. The link timer may call {@link #abandon}, and any thread may call
- * {@link #onClose}. The monitor of this object guards the wire and the flags.
+ * <p>The reading thread delivers the parts of messages in order. The link timer may call {@link #abandon}, and any
+ * thread may call {@link #onClose}. The monitor of this object guards the wire and the flags.
  */
 abstract class LinkEndpoint {
 
@@ -22,7 +23,9 @@ abstract class LinkEndpoint {
     private final MessageAssembler assembler = new MessageAssembler();
     private final AtomicBoolean textReceived = new AtomicBoolean();
     private @Nullable Wire wire;
+    /** Whether the connection was given up before the handshake completed. */
     private boolean abandoned;
+
     private boolean socketClosed;
     private volatile @Nullable Link link;
 
@@ -59,29 +62,30 @@ abstract class LinkEndpoint {
      * @param last whether this part completes the message
      */
     final void onBinary(ByteBuffer part, boolean last) {
-        Link established = link;
+        Link establishedLink = link;
         try {
-            if (established != null) {
-                established.recordActivity();
+            if (establishedLink != null) {
+                establishedLink.recordActivity();
             }
-            int limit = established == null ? Handshake.MAX_MESSAGE : Outbox.MAX_MESSAGE;
+            int limit = establishedLink == null ? Handshake.MAX_MESSAGE : Outbox.MAX_MESSAGE;
             ByteBuffer message = assembler.add(part, last, limit);
             if (message == null) {
                 return;
             }
-            if (established != null) {
-                established.onMessage(message);
+            if (establishedLink != null) {
+                establishedLink.onMessage(message);
             } else {
                 onHandshakeMessage(message);
             }
         } catch (TooLargeException e) {
-            if (established != null) {
+            if (establishedLink != null) {
                 log.warn(
                         "Closing the {}: the peer sent {}. A new link is opened when needed. "
                                 + "Check for a proxy between the nodes that changes WebSocket messages",
-                        established,
+                        establishedLink,
                         e.getMessage());
-                established.close(CloseCode.TOO_BIG, established + " was closed: the peer sent " + e.getMessage());
+                establishedLink.close(
+                        CloseCode.TOO_BIG, establishedLink + " was closed: the peer sent " + e.getMessage());
             } else {
                 reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
             }
@@ -93,13 +97,14 @@ abstract class LinkEndpoint {
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
     final void onText() {
         reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
-        Link established = link;
-        if (established != null && textReceived.compareAndSet(false, true)) {
+        Link establishedLink = link;
+        if (establishedLink != null && textReceived.compareAndSet(false, true)) {
             log.warn(
                     "Closing the {}: the peer sent a text message, and the protocol allows only binary"
                             + ". A new link is opened when needed. Check for a proxy between the nodes that changes WebSocket messages",
-                    established);
-            established.close(CloseCode.CANNOT_ACCEPT, established + " was closed: the peer sent a text message");
+                    establishedLink);
+            establishedLink.close(
+                    CloseCode.CANNOT_ACCEPT, establishedLink + " was closed: the peer sent a text message");
         }
     }
 
@@ -156,17 +161,17 @@ abstract class LinkEndpoint {
      * @param code the WebSocket status code that the peer sent
      */
     final void onClose(int code) {
-        Link established;
-        boolean first;
+        Link establishedLink;
+        boolean interruptsHandshake;
         synchronized (this) {
-            established = link;
+            establishedLink = link;
             socketClosed = true;
-            first = established == null && !abandoned;
-            abandoned = abandoned || first;
+            interruptsHandshake = establishedLink == null && !abandoned;
+            abandoned = abandoned || interruptsHandshake;
         }
-        if (established != null) {
-            closeLink(established);
-        } else if (first) {
+        if (establishedLink != null) {
+            closeLink(establishedLink);
+        } else if (interruptsHandshake) {
             onHandshakeFailed(
                     code == CloseCode.VIOLATED_POLICY.number()
                             ? "the peer refused the handshake; see the peer's log for the reason"

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of one link, for status reports and metrics.
+ * A snapshot of one link, which is a connection to another node (the peer), for status reports and metrics.
  *
  * @param nodeId the id of the peer
  * @param incarnation the incarnation of the peer

@@ -3,12 +3,13 @@ package org.hatask.internal.link;
 import org.hatask.internal.execute.FairShares;
 
 /**
- * Limits the memory that this node uses for its peers: partly received frames, calls that have no response yet, and unsent frames. Each
- * peer can reserve only a part of the budget, so a peer that floods this node cannot block the other peers. Thread-safe.
+ * Limits the memory that this node uses for its peers, the other nodes that it is connected to: partly received frames,
+ * calls that have no response yet, and unsent frames. Each peer can reserve only a part of the budget, so a peer that
+ * floods this node cannot block the other peers. Thread-safe.
  */
 final class LinkMemoryBudget {
 
-    private final FairShares kibibytes;
+    private final FairShares reservedKibibytes;
 
     /**
      * Creates a budget.
@@ -16,7 +17,7 @@ final class LinkMemoryBudget {
      * @param maxBytesPerPeer the limit for one peer while no other peer uses memory; all peers together can use twice as much
      */
     LinkMemoryBudget(long maxBytesPerPeer) {
-        this.kibibytes = new FairShares(toKibibytes(maxBytesPerPeer));
+        this.reservedKibibytes = new FairShares(toKibibytes(maxBytesPerPeer));
     }
 
     /** Returns the account of a peer. All links of one node share an account. */
@@ -39,16 +40,16 @@ final class LinkMemoryBudget {
 
         /** Reserves memory if the budget allows, and returns whether it did. The caller must {@linkplain #release release} the memory. */
         boolean tryReserve(long bytes) {
-            return kibibytes.tryAcquire(peer, toKibibytes(bytes));
+            return reservedKibibytes.tryAcquire(peer, toKibibytes(bytes));
         }
 
         /** Reserves memory even if the budget is exhausted. */
         void forceReserve(long bytes) {
-            kibibytes.forceAcquire(peer, toKibibytes(bytes));
+            reservedKibibytes.forceAcquire(peer, toKibibytes(bytes));
         }
 
         void release(long bytes) {
-            kibibytes.release(peer, toKibibytes(bytes));
+            reservedKibibytes.release(peer, toKibibytes(bytes));
         }
     }
 }

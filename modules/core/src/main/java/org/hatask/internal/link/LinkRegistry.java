@@ -35,6 +35,7 @@ final class LinkRegistry {
     private final ExecutorService writers = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-link-write-"));
     private final AtomicBoolean closed = new AtomicBoolean();
+    /** Whether this node is stopping and has asked its peers to send no more calls. */
     private volatile boolean leaving;
 
     LinkRegistry(LinkContext context) {

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts links at {@value #PATH} in servlet applications. This filter runs before all other filters and handles every request to the
- * path itself. Links have their own authentication, so the application's security filters need no exception for the path.
+ * Lets other nodes open links, the WebSocket connections that carry task calls, through the application's own servlet
+ * container at {@value #PATH}. This filter runs before all other filters and handles every request to the path itself.
+ * Links have their own authentication, so the application's security filters need no exception for the path.
  */
 public final class LinkServer implements Filter {
 

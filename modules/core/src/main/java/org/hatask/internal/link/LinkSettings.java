@@ -4,19 +4,21 @@ import java.time.Duration;
 import org.hatask.internal.text.Durations;
 
 /**
- * The timeouts and limits of links. Nodes may use different values; the smaller {@code maxMessageSize} of two nodes then applies.
+ * The timeouts and limits of links, the connections between this node and other nodes (its peers). Nodes may use
+ * different values; the smaller {@code maxMessageSize} of two nodes then applies.
  *
  * @param connectTimeout the time limit for connecting and completing the handshake
  * @param heartbeatInterval the time between two heartbeats
  * @param missedHeartbeats the number of intervals without data after which a link is closed
  * @param maxMessageSize the size limit of a call or a response, in bytes ({@code ha.link.max-message-size})
- * @param sendQueueSize the bytes that may be queued for a slow peer before further calls fail as not sent; one message always fits
- * @param maxWaiting the bytes that this node holds for one peer while no other peer uses memory ({@code ha.link.max-waiting}); all
- *     peers together can use twice as much. At least {@code maxMessageSize}
+ * @param sendQueueSize the bytes that may be queued for a slow peer before further calls fail as not sent; one message
+ *     always fits
+ * @param maxWaiting the bytes that this node holds for one peer while no other peer uses memory
+ *     ({@code ha.link.max-waiting}); all peers together can use twice as much. At least {@code maxMessageSize}
  * @param departedIdle the idle time after which a link to a former member is closed
  * @param maxHandshakes the maximum number of accepted connections with an unfinished handshake
- * @param maxServed the maximum number of concurrent calls from a peer on one link. The value is far above the usual executor capacity,
- *     and protects the memory of a node whose executor has been configured much larger
+ * @param maxServed the maximum number of concurrent calls from a peer on one link. The value is far above the usual
+ *     executor capacity, and protects the memory of a node whose executor has been configured much larger
  * @param flushTimeout how long closing waits for queued frames to be sent
  */
 public record LinkSettings(

@@ -24,14 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The built-in transport: WebSocket links between nodes, opened on demand and used in both directions. A node prefers a link that it
- * opened itself for its own calls, because the application's requests cannot use up the threads that read such a link.
+ * Carries task calls between nodes over <em>links</em>: authenticated WebSocket connections that are opened on demand
+ * and used in both directions. The node at the other end is the <em>peer</em>, and opening a link is called
+ * <em>dialling</em>. A node prefers a link that it opened itself for its own calls, because such a link has its own
+ * reading thread. A link that the peer opened is read by the web server's threads, which the application's requests can
+ * use up.
  *
- * <p>This class routes calls, and connects and stops the parts that do the rest: {@link LinkRegistry} holds the links, {@link
- * LinkDialler} and {@link LinkAcceptor} open them, and {@link PeerMonitor} detects dead peers. This class owns the link timer, {@code
- * ha-link-timer}, which the parts share.
+ * <p>This class routes calls, and connects and stops the parts that do the rest: {@link LinkRegistry} holds the links,
+ * {@link LinkDialler} and {@link LinkAcceptor} open them, and {@link PeerMonitor} detects dead peers. This class owns
+ * the link timer, {@code ha-link-timer}, which the parts share.
  *
- * <p>Thread-safe. The returned futures complete on the reading thread of a connection, so dependent stages must not block.
+ * <p>Thread-safe. The returned futures complete on the reading thread of a connection, so dependent stages must not
+ * block.
  */
 public final class LinkTransport implements TaskTransport {
 
@@ -58,7 +62,7 @@ public final class LinkTransport implements TaskTransport {
     private final ServedCalls servedCalls = new ServedCalls();
     private final AtomicLong callIds = new AtomicLong();
     private final List<ReportListener> reportListeners = new CopyOnWriteArrayList<>();
-    private volatile Supplier<byte[]> statistics = () -> new byte[0];
+    private volatile Supplier<byte[]> statisticsSupplier = () -> new byte[0];
 
     /**
      * Creates a transport that connects over the network.
@@ -234,14 +238,14 @@ public final class LinkTransport implements TaskTransport {
 
     /** Sets the source of this node's answers to {@link #poll}. The supplier is called on a link writer thread. */
     public void setStatisticsSupplier(Supplier<byte[]> ownStatistics) {
-        statistics = ownStatistics;
+        statisticsSupplier = ownStatistics;
     }
 
     // --- shutdown
 
     /**
-     * Notifies all peers, now and when they connect, to send no more calls. A stopping node calls this after its drain. The executor
-     * refuses calls that still arrive.
+     * Notifies all peers, now and when they connect, to send no more calls. A stopping node calls this after its
+     * running tasks have drained. The executor refuses calls that still arrive.
      */
     public void goAway() {
         registry.goAway();
@@ -326,7 +330,7 @@ public final class LinkTransport implements TaskTransport {
             try {
                 registry.writers().execute(() -> {
                     link.sendHeartbeat(monitor.encodeHeartbeat());
-                    link.sendStatistics(statistics);
+                    link.sendStatistics(statisticsSupplier);
                 });
             } catch (RejectedExecutionException e) {
                 // This node is stopping.

@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Connects nodes within one JVM without sockets. The links use the same handshake and protocol as links between machines. Each node has
- * a {@link MemoryPort}, which can simulate network failures. Thread-safe.
+ * Connects nodes within one JVM without sockets, for example in a test cluster. The links use the same handshake and
+ * protocol as links between machines. Each node has a {@link MemoryPort}, which can simulate network failures.
+ * Thread-safe.
  */
 public final class MemoryNetwork {
 

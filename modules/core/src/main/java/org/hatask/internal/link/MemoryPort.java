@@ -26,21 +26,21 @@ public final class MemoryPort implements Connector {
     private final Set<MemoryWire> wires = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable LinkAcceptor acceptor;
-    private volatile boolean cut;
+    private volatile boolean disconnected;
 
     public MemoryPort(MemoryNetwork network) {
         this.network = network;
     }
 
     /** Starts accepting connections from other nodes. */
-    void serve(LinkAcceptor links) {
-        acceptor = links;
+    void serve(LinkAcceptor linkAcceptor) {
+        acceptor = linkAcceptor;
         network.add(this);
     }
 
     boolean listensAt(URI uri) {
-        LinkAcceptor links = acceptor;
-        return links != null && links.uri().equals(uri);
+        LinkAcceptor linkAcceptor = acceptor;
+        return linkAcceptor != null && linkAcceptor.uri().equals(uri);
     }
 
     /** Returns the single thread that handles this node's incoming messages. Blocking the thread stops their delivery. */
@@ -50,13 +50,13 @@ public final class MemoryPort implements Connector {
 
     /** Breaks all connections, and blocks new connections in both directions until {@link #restore()}. */
     public void cut() {
-        cut = true;
+        disconnected = true;
         closeAllConnections();
     }
 
     /** Allows new connections again. */
     public void restore() {
-        cut = false;
+        disconnected = false;
     }
 
     /** Breaks all connections and stops listening. To other nodes, this looks like the death of the process. */
@@ -90,7 +90,7 @@ public final class MemoryPort implements Connector {
 
     @Override
     public void probe(URI uri) throws ConnectException {
-        if (!cut) {
+        if (!disconnected) {
             network.findPort(uri);
         }
     }
@@ -98,9 +98,9 @@ public final class MemoryPort implements Connector {
     @Override
     public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
             throws ExecutionException, ConnectException {
-        MemoryPort other = network.findPort(uri);
-        LinkAcceptor remoteAcceptor = other.acceptor;
-        if (cut || other.cut || remoteAcceptor == null) {
+        MemoryPort remotePort = network.findPort(uri);
+        LinkAcceptor remoteAcceptor = remotePort.acceptor;
+        if (disconnected || remotePort.disconnected || remoteAcceptor == null) {
             throw new ExecutionException(new IOException("the peer is unreachable"));
         }
         LinkEndpoint accepting;
@@ -109,10 +109,10 @@ public final class MemoryPort implements Connector {
         } catch (UpgradeRefusedException e) {
             throw new ExecutionException(new IOException("the peer refused the connection: " + e.getMessage()));
         }
-        MemoryWire wire = MemoryWire.connect(this, endpoint, other, accepting);
+        MemoryWire wire = MemoryWire.connect(this, endpoint, remotePort, accepting);
         endpoint.onOpen(wire);
         accepting.onOpen(wire.otherEnd());
-        if (cut || other.cut) {
+        if (disconnected || remotePort.disconnected) {
             wire.close(CloseCode.CLOSED_ABNORMALLY); // A concurrent cut() may have missed this wire.
         }
     }

@@ -6,10 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the parts of a WebSocket message. Owned by the thread that reads the connection.
+ * Joins the parts in which a WebSocket library delivers one message. Owned by the thread that reads the connection.
  *
- * <p>A container would allocate the maximum message size for every connection. This class allocates only for data that has arrived. The
- * data is kept in chunks, because repeatedly copying a growing buffer would burden the garbage collector.
+ * <p>If the servlet container joined the parts, it would allocate the maximum message size for every connection. This
+ * class allocates only for data that has arrived. The data is kept in chunks, because repeatedly copying a growing
+ * buffer would burden the garbage collector.
  */
 final class MessageAssembler {
 

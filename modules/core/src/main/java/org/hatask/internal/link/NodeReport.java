@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param heapMax the maximum heap in bytes
  * @param inFlight the number of running and queued attempts
  * @param running the running attempts, truncated to {@value #MAX_RUNNING}
- * @param suspect the reason why the node is suspect, or null
- * @param overdue the overdue tasks that the node has detected, truncated to {@value #MAX_RUNNING}
- * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not reported
+ * @param suspect the reason why the node is suspect, which means that a task is stuck there, or null
+ * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
+ * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
+ *     reported
  */
 public record NodeReport(
         long uptimeMillis,

@@ -12,17 +12,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue of one link.
+ * The send queue of one {@link Link}. Packs the queued {@link Frame}s, such as calls and responses, into encrypted
+ * WebSocket messages.
  *
- * <p>Only one message is in flight at a time, and the frames that are queued in the meantime are batched into the next message. A busy
- * link thus pays for encryption, header and system call once per batch, and no thread waits for a slow peer. Large frames are sent in
- * order, one fragment per message, so small frames overtake them.
+ * <p>Only one message is in flight at a time, and the frames that are queued in the meantime are batched into the next
+ * message. A busy link thus pays for encryption, header and system call once per batch, and no thread waits for a slow
+ * peer. Large frames are sent in order, one fragment per message, so small frames overtake them.
  *
- * <p>The monitor of {@code queue} guards all state except the cipher, which belongs to the thread that has set {@code busy}.
+ * <p>The monitor of {@code smallFrames} guards all state except the cipher, which belongs to the thread that has set
+ * {@code sending}.
  */
 final class Outbox {
 
-    /** The maximum size of a Noise message, in bytes. */
+    /** The maximum size of a message in bytes, set by the Noise protocol that encrypts the messages. */
     static final int MAX_MESSAGE = 65_535;
 
     /** The maximum size of the frames in one message, in bytes. */
@@ -36,7 +38,8 @@ final class Outbox {
     private final LinkMemoryBudget.PeerAccount memory;
     private final Executor writer;
     private final Consumer<Throwable> onFailure;
-    private final Queue<QueuedFrame> queue = new ArrayDeque<>();
+    private final Queue<QueuedFrame> smallFrames = new ArrayDeque<>();
+    /** The frames that need fragments, and the small frames that must not overtake them. */
     private final Queue<QueuedFrame> largeFrames = new ArrayDeque<>();
 
     /** The number of bytes of the first large frame that have already been sent. */
@@ -44,7 +47,9 @@ final class Outbox {
 
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
     private long queuedBytes;
-    private boolean busy;
+    /** Whether a thread is sending, or a message is in flight. Other threads then only queue their frames. */
+    private boolean sending;
+
     private boolean acceptsCalls = true;
     private boolean closed;
 
@@ -52,8 +57,9 @@ final class Outbox {
      * Creates an empty outbox.
      *
      * @param memory the account to which queued frames are charged
-     * @param writer writes when the offering thread must not. A servlet container may break the connection if the writing thread is
-     *     interrupted, which can happen to a caller or a cancelled task at any time
+     * @param writer writes to the socket when the thread that calls {@link #offer} must not. A servlet container may
+     *     break the connection if the writing thread is interrupted, which can happen to a caller or a cancelled task
+     *     at any time
      * @param onFailure called when a message cannot be sent
      */
     Outbox(
@@ -95,7 +101,7 @@ final class Outbox {
 
     /** Rejects all further calls, and queues the frame behind the calls that are already queued. */
     void offerAfterLastCall(byte[] frame, long limit) {
-        synchronized (queue) {
+        synchronized (smallFrames) {
             acceptsCalls = false;
         }
         offerBehindLarge(frame, limit);
@@ -107,20 +113,20 @@ final class Outbox {
 
     private OfferResult offer(
             byte[] frame, @Nullable PendingCall call, long limit, boolean directly, boolean behindLarge) {
-        synchronized (queue) {
+        synchronized (smallFrames) {
             if (closed || !acceptsCalls && call != null && !call.isOutcomeQuery()) {
                 return OfferResult.CLOSED;
             }
             if (queuedBytes > 0 && queuedBytes + frame.length > limit) {
                 return OfferResult.FULL;
             }
-            (behindLarge ? largeFrames : queue).add(new QueuedFrame(frame, call));
+            (behindLarge ? largeFrames : smallFrames).add(new QueuedFrame(frame, call));
             queuedBytes += frame.length;
             memory.forceReserve(frame.length);
-            if (busy) {
+            if (sending) {
                 return OfferResult.ACCEPTED;
             }
-            busy = true;
+            sending = true;
             flushed = new CompletableFuture<>();
         }
         boolean direct = directly && !Thread.currentThread().isInterrupted();
@@ -142,11 +148,11 @@ final class Outbox {
     /** Discards the queued frames and rejects all further frames. */
     void close() {
         CompletableFuture<Void> waiting;
-        synchronized (queue) {
+        synchronized (smallFrames) {
             closed = true;
-            queue.forEach(item -> memory.release(item.frame().length));
+            smallFrames.forEach(item -> memory.release(item.frame().length));
             largeFrames.forEach(item -> memory.release(item.frame().length));
-            queue.clear();
+            smallFrames.clear();
             largeFrames.clear();
             queuedBytes = 0;
             waiting = flushed;
@@ -156,7 +162,7 @@ final class Outbox {
 
     /** Returns a future that completes when the outbox is empty or closed. */
     CompletableFuture<Void> flushed() {
-        synchronized (queue) {
+        synchronized (smallFrames) {
             return flushed;
         }
     }
@@ -175,51 +181,51 @@ final class Outbox {
         if (message == null) {
             return false;
         }
-        SendCallback sent = new SendCallback();
-        wire.send(message, sent);
-        return sent.onSendReturned();
+        SendCallback callback = new SendCallback();
+        wire.send(message, callback);
+        return callback.onSendReturned();
     }
 
-    /** Clears {@code busy} if the queue is empty, and returns whether the queue was empty. */
+    /** Clears {@code sending} if the queue is empty, and returns whether the queue was empty. */
     private boolean stopIfEmpty() {
-        CompletableFuture<Void> done;
-        synchronized (queue) {
-            if (!queue.isEmpty() || !largeFrames.isEmpty()) {
+        CompletableFuture<Void> flushedFuture;
+        synchronized (smallFrames) {
+            if (!smallFrames.isEmpty() || !largeFrames.isEmpty()) {
                 return false;
             }
-            busy = false;
-            done = flushed;
+            sending = false;
+            flushedFuture = flushed;
         }
-        done.complete(null);
+        flushedFuture.complete(null);
         return true;
     }
 
     private @Nullable ByteBuffer nextMessage() {
         List<ByteBuffer> frames = new ArrayList<>();
         int length = 0;
-        CompletableFuture<Void> done = null;
-        synchronized (queue) {
+        CompletableFuture<Void> flushedFuture = null;
+        synchronized (smallFrames) {
             int capacity = largeFrames.isEmpty() ? MAX_BATCH : MAX_BATCH / 2;
-            for (QueuedFrame item = queue.peek(); item != null; item = queue.peek()) {
+            for (QueuedFrame item = smallFrames.peek(); item != null; item = smallFrames.peek()) {
                 if (length > 0 && length + item.frame().length > capacity) {
                     break;
                 }
-                queue.remove();
+                smallFrames.remove();
                 queuedBytes -= item.frame().length;
                 memory.release(item.frame().length);
-                if (markSentIfWanted(item)) {
+                if (markWrittenUnlessCompleted(item)) {
                     frames.add(ByteBuffer.wrap(item.frame()));
                     length += item.frame().length;
                 }
             }
             length += addFragment(frames);
             if (frames.isEmpty()) {
-                busy = false;
-                done = flushed;
+                sending = false;
+                flushedFuture = flushed;
             }
         }
-        if (done != null) {
-            done.complete(null);
+        if (flushedFuture != null) {
+            flushedFuture.complete(null);
             return null;
         }
         ByteBuffer message = ByteBuffer.allocate(length + cipher.overhead());
@@ -229,7 +235,7 @@ final class Outbox {
     }
 
     /** Returns false for a call that is already completed. Marks any other call as written, because the peer may now receive the call. */
-    private static boolean markSentIfWanted(QueuedFrame item) {
+    private static boolean markWrittenUnlessCompleted(QueuedFrame item) {
         PendingCall call = item.call();
         if (call != null) {
             if (call.outcome().isDone()) {
@@ -248,7 +254,7 @@ final class Outbox {
     private int addFragment(List<ByteBuffer> frames) {
         for (QueuedFrame item = largeFrames.peek(); item != null; item = largeFrames.peek()) {
             byte[] frame = item.frame();
-            if (largeFrameOffset > 0 || markSentIfWanted(item)) {
+            if (largeFrameOffset > 0 || markWrittenUnlessCompleted(item)) {
                 int length = Math.min(FRAGMENT_SIZE, frame.length - largeFrameOffset);
                 boolean last = largeFrameOffset + length == frame.length;
                 boolean whole = frame.length <= FRAGMENT_SIZE;

@@ -7,13 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the links to one peer, and the peer's reachability and dial backoff. A peer is one incarnation of another node,
- * and a dial is an attempt to open a link to the peer. Calls that wait for a connection share one dial. The
+ * Chooses the link (connection) for each call to one peer, and tracks whether the peer is reachable. A <em>peer</em> is
+ * one incarnation of another node, which is one run of its process. A <em>dial</em> is an attempt to open a link to the
+ * peer, and the <em>backoff</em> is the delay after a failed dial. Calls that wait for a connection share one dial. The
  * monitor of this object guards all state, and no callback runs under the monitor.
  *
- * <p>Calls prefer a link that this node opened. The web server's request threads read a link that the peer opened. If all of those
- * threads wait for responses, no thread is left to read the responses. An accepted link therefore carries this node's calls only after
- * a dial has failed.
+ * <p>Calls prefer a link that this node opened. A link that the peer opened, an <em>accepted</em> link, is read by the
+ * threads that also serve the application's HTTP requests. If all of those threads wait for responses, no thread is
+ * left to read the responses. An accepted link therefore carries this node's calls only after a dial has failed.
  */
 final class PeerLinks {
 
@@ -23,11 +24,11 @@ final class PeerLinks {
     private @Nullable CompletableFuture<byte[]> awaitedStatistics;
     private boolean connectedBefore;
     private boolean dialling;
-    private int failures;
-    private long unreachableUntil;
+    private int consecutiveFailures;
+    private long backoffEndNanos;
     private @Nullable String unreachableReason;
     private boolean connectionRefused;
-    private boolean leaving;
+    private boolean peerLeaving;
     private boolean closed;
 
     /** Why a dial failed, with the range of the exponential backoff before the next dial. */
@@ -79,25 +80,25 @@ final class PeerLinks {
                 return new Unavailable(LinkRegistry.STOPPING, false);
             }
             // A stopping peer still responds to outcome queries.
-            if (leaving && !call.isOutcomeQuery()) {
+            if (peerLeaving && !call.isOutcomeQuery()) {
                 return new Unavailable(nodeId + " is about to stop", false);
             }
-            Link open = firstOpen();
+            Link openLink = firstOpen();
             String reason = unreachableReason;
-            boolean backingOff = reason != null && now - unreachableUntil < 0;
-            if (open != null && (open.isDialled() || failures > 0)) {
-                boolean dial = !open.isDialled() && !dialling && !backingOff;
+            boolean backingOff = reason != null && now - backoffEndNanos < 0;
+            if (openLink != null && (openLink.isDialled() || consecutiveFailures > 0)) {
+                boolean dial = !openLink.isDialled() && !dialling && !backingOff;
                 dialling = dialling || dial;
-                return new UseLink(open, dial);
+                return new UseLink(openLink, dial);
             }
-            if (open == null && !dialling && backingOff) {
+            if (openLink == null && !dialling && backingOff) {
                 return new Unavailable(
                         "no connection to " + nodeId + " at the last attempt: " + reason, connectionRefused);
             }
             waitingCalls.add(call);
-            boolean first = !dialling;
+            boolean startsDial = !dialling;
             dialling = true;
-            return new AwaitDial(first);
+            return new AwaitDial(startsDial);
         }
     }
 
@@ -117,7 +118,7 @@ final class PeerLinks {
             // The waiting calls keep waiting for this node's own dial.
             return List.of();
         }
-        failures = 0;
+        consecutiveFailures = 0;
         unreachableReason = null;
         connectionRefused = false;
         return removeWaiting();
@@ -131,10 +132,10 @@ final class PeerLinks {
 
     /** Returns whether an outgoing link should be opened in advance. If the result is true, the caller must start the dial. */
     synchronized boolean tryStartDial(boolean ignoreBackoff, long now) {
-        boolean backingOff = !ignoreBackoff && unreachableReason != null && now - unreachableUntil < 0;
-        Link open = firstOpen();
-        // A draining process is dialled when its last link has closed, because it may have been killed.
-        if (closed || dialling || backingOff || open != null && (leaving || open.isDialled())) {
+        boolean backingOff = !ignoreBackoff && unreachableReason != null && now - backoffEndNanos < 0;
+        Link openLink = firstOpen();
+        // A stopping peer is dialled only after its last link has closed, to detect whether its process was killed.
+        if (closed || dialling || backingOff || openLink != null && (peerLeaving || openLink.isDialled())) {
             return false;
         }
         dialling = true;
@@ -160,7 +161,7 @@ final class PeerLinks {
 
     /** Returns the time until the next dial is allowed. */
     synchronized Duration remainingBackoff(long now) {
-        return unreachableReason == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, unreachableUntil - now));
+        return unreachableReason == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, backoffEndNanos - now));
     }
 
     /** Starts a backoff, because a link to the peer has timed out. */
@@ -170,7 +171,7 @@ final class PeerLinks {
 
     private void backOff(String reason, DialFailure failure, long now) {
         unreachableReason = reason;
-        unreachableUntil = now + failure.backoff(failures++).toNanos();
+        backoffEndNanos = now + failure.backoff(consecutiveFailures++).toNanos();
     }
 
     /** Returns the future of the pending request for statistics (a poll), or a new future if no poll is pending. */
@@ -187,27 +188,28 @@ final class PeerLinks {
     }
 
     synchronized boolean isLeaving() {
-        return leaving;
+        return peerLeaving;
     }
 
+    /** Records that the peer is stopping and accepts no new calls. */
     synchronized void leaving() {
-        leaving = true;
+        peerLeaving = true;
     }
 
     synchronized boolean isReachable(long now) {
-        if (leaving) {
+        if (peerLeaving) {
             return false;
         }
         if (firstOpen() != null || unreachableReason == null) {
             return true;
         }
         // During a new dial the peer stays unreachable, so that only one call waits for the dial.
-        return !dialling && now - unreachableUntil >= 0;
+        return !dialling && now - backoffEndNanos >= 0;
     }
 
     /** Returns whether the peer is stopping or has refused a connection. A timeout does not count, because the peer may recover. */
     synchronized boolean isGone() {
-        return leaving || connectionRefused && firstOpen() == null;
+        return peerLeaving || connectionRefused && firstOpen() == null;
     }
 
     /** Returns whether no link is open although a link existed or a dial failed. */

@@ -12,11 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects dead peers. Sends heartbeats, closes links that have timed out, reconnects to members and watched nodes, and cleans up after
- * nodes that have left the cluster.
+ * Detects dead peers, which are the nodes at the other end of the links (connections). Sends heartbeats, closes links
+ * that have timed out, reconnects to cluster members and {@linkplain LinkTransport#watch watched} nodes, and cleans up
+ * after nodes that have left the cluster.
  *
- * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members are an immutable snapshot,
- * which {@link #setMembers} replaces. All other methods may run on any thread.
+ * <p>The link timer calls {@link #tick} and owns the heartbeat schedule. The members are an immutable snapshot, which
+ * {@link #setMembers} replaces. All other methods may run on any thread.
  */
 final class PeerMonitor {
 
@@ -59,10 +60,10 @@ final class PeerMonitor {
             links.forEach(link -> link.sendHeartbeat(heartbeat));
         }
         links.forEach(link -> link.closeIfTimedOut(now));
-        Map<PeerId, Node> current = members;
-        if (current != null) {
-            reconcileLinks(current, now);
-            cancelOrphanedCalls(current);
+        Map<PeerId, Node> currentMembers = members;
+        if (currentMembers != null) {
+            reconcileLinks(currentMembers, now);
+            cancelOrphanedCalls(currentMembers);
         }
         dialler.redialWatched();
     }
@@ -97,20 +98,21 @@ final class PeerMonitor {
     }
 
     void setMembers(Collection<Node> nodes) {
-        Map<PeerId, Node> before = members;
-        Map<PeerId, Node> current = PeerId.index(nodes);
-        members = current;
-        // Dialling a frozen master takes seconds. In that time, the next master could already answer the calls.
+        Map<PeerId, Node> previousMembers = members;
+        Map<PeerId, Node> currentMembers = PeerId.index(nodes);
+        members = currentMembers;
+        // Fail the calls that wait for a link to a node that has left. Connecting to a paused former master takes
+        // seconds to time out, and the next master could already answer those calls.
         registry.peers().forEach((id, peer) -> {
-            if (before != null && before.containsKey(id) && !current.containsKey(id)) {
+            if (previousMembers != null && previousMembers.containsKey(id) && !currentMembers.containsKey(id)) {
                 peer.removeWaiting().forEach(call -> call.completeNotSent(id.nodeId() + " has left the cluster"));
             }
         });
     }
 
-    private void reconcileLinks(Map<PeerId, Node> current, long now) {
+    private void reconcileLinks(Map<PeerId, Node> currentMembers, long now) {
         registry.peers().forEach((id, peer) -> {
-            Node member = current.get(id);
+            Node member = currentMembers.get(id);
             if (member == null) {
                 peer.links().stream()
                         .filter(link -> link.isIdle(now, settings.departedIdle()))
@@ -129,10 +131,10 @@ final class PeerMonitor {
      * Cancels the calls of a caller that is neither a member nor connected. One condition alone is not enough: a member reconnects
      * after a broken link, and a node that shuts down normally waits for its last answers after leaving.
      */
-    private void cancelOrphanedCalls(Map<PeerId, Node> current) {
+    private void cancelOrphanedCalls(Map<PeerId, Node> currentMembers) {
         for (PeerId caller : context.served().callers()) {
             PeerLinks peer = registry.peers().get(caller);
-            if (!current.containsKey(caller) && (peer == null || peer.firstOpen() == null)) {
+            if (!currentMembers.containsKey(caller) && (peer == null || peer.firstOpen() == null)) {
                 context.receiver().cancelOrphanedCalls(context.served().runningCalls(caller));
             }
         }

@@ -8,7 +8,10 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** An outgoing call that has no outcome yet, or a query for the outcome of an earlier call. */
+/**
+ * A task call to another node that has no outcome yet. Can also be an <em>outcome query</em>, which asks that node for
+ * the outcome of an earlier call whose connection broke.
+ */
 final class PendingCall {
 
     /** The header with the caller context that the application propagates. */
@@ -26,7 +29,9 @@ final class PendingCall {
 
     private final long id;
     private final Attempt attempt;
+    /** Null for an outcome query. */
     private final byte @Nullable [] arguments;
+
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     /** Whether the call may have reached the socket. Accessed under the lock of the {@link Outbox}, or after the outbox is closed. */
@@ -52,7 +57,10 @@ final class PendingCall {
         return new PendingCall(id, attempt, null);
     }
 
-    /** Addresses the call to a node, which may have the task under a former name. */
+    /**
+     * Addresses the call to a node, which may run an older version of the application and have the task under a former
+     * name.
+     */
     PendingCall addressTo(Node target) {
         taskName = attempt.task().nameOn(target);
         return this;

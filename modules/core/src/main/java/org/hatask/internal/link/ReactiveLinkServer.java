@@ -28,10 +28,11 @@ import reactor.netty.http.websocket.WebsocketInbound;
 import reactor.netty.http.websocket.WebsocketOutbound;
 
 /**
- * Accepts links in reactive applications on Netty, as {@link LinkServer} does in servlet applications.
+ * Accepts links, the WebSocket connections from other nodes, in reactive applications on Netty, as {@link LinkServer}
+ * does in servlet applications.
  *
- * <p>Connections are read on the event loop, which never runs task code. The upgrade bypasses Spring's WebSocket session, which would
- * buffer messages of the full size for unauthenticated clients.
+ * <p>Connections are read on the event loop, which never runs task code. The upgrade bypasses Spring's WebSocket
+ * session, which would buffer messages of the full size for unauthenticated clients.
  */
 public final class ReactiveLinkServer implements WebFilter, Ordered {
 

@@ -12,17 +12,20 @@ import org.hatask.internal.execute.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the calls of other nodes by correlation id, so that a caller whose connection broke can query the outcome over another link.
- * The monitor of this object guards all state. The only callbacks under the monitor are map updates in {@link Link}.
+ * Tracks the running and recently finished calls that other nodes have sent to this node, by the id that the caller has
+ * chosen, so that a caller whose connection broke can query the outcome over another link. The monitor of this object
+ * guards all state. The only callbacks under the monitor are map updates in {@link Link}.
  *
- * <p>The response to a query is always correct:
+ * <p>Memory is limited, so old entries are evicted. The response to a query is still always correct:
  *
  * <ul>
- *   <li>A cached response is sent again. If the call is still running, its response is redirected to the link of the query.
- *   <li>"Not received" guarantees that the call will never start. The id is recorded as denied, and the call is refused if it still
- *       arrives over the old link. After a denied id is evicted, all of that caller's ids up to the evicted id are refused.
- *   <li>"Not received" is sent only if the call cannot have been evicted. Each caller's ids increase, and the highest evicted id is
- * kept per caller as a <em>watermark</em>. For ids up to the watermark, the response is "unknown".
+ *   <li>A cached response is sent again. If the call is still running, its response is redirected to the link of the
+ *       query.
+ *   <li>"Not received" guarantees that the call will never start. The id is recorded as denied, and the call is refused
+ *       if it still arrives over the old link. After a denied id is evicted, all of that caller's ids up to the evicted
+ *       id are refused.
+ *   <li>"Not received" is sent only if the call cannot have been evicted. Each caller's ids increase, and the highest
+ *       evicted id is kept per caller as a <em>watermark</em>. For ids up to the watermark, the response is "unknown".
  * </ul>
  */
 final class ServedCalls {
@@ -116,11 +119,11 @@ final class ServedCalls {
      */
     synchronized byte @Nullable [] queryOutcome(Handshake.PeerId caller, long id, Link link, long now) {
         CallKey key = new CallKey(caller, id);
-        RunningCall current = runningCalls.get(key);
-        if (current != null) {
-            current.responseLink().detachCall(current.call());
-            runningCalls.put(key, new RunningCall(current.call(), link));
-            link.attachCall(current.call());
+        RunningCall runningCall = runningCalls.get(key);
+        if (runningCall != null) {
+            runningCall.responseLink().detachCall(runningCall.call());
+            runningCalls.put(key, new RunningCall(runningCall.call(), link));
+            link.attachCall(runningCall.call());
             return null;
         }
         CachedResponse cached = responses.get(key);
@@ -186,17 +189,18 @@ final class ServedCalls {
     }
 
     private EvictionWatermarks watermarksFor(Handshake.PeerId caller) {
-        EvictionWatermarks known = watermarks.get(caller);
-        if (known == null) {
-            known = new EvictionWatermarks();
-            known.highestId = callerEvicted ? Long.MAX_VALUE : 0;
-            watermarks.put(caller, known);
+        EvictionWatermarks callerWatermarks = watermarks.get(caller);
+        if (callerWatermarks == null) {
+            callerWatermarks = new EvictionWatermarks();
+            // This caller may be one whose watermarks were evicted, so any of its calls may have run.
+            callerWatermarks.highestId = callerEvicted ? Long.MAX_VALUE : 0;
+            watermarks.put(caller, callerWatermarks);
             if (watermarks.size() > MAX_CALLERS) {
                 watermarks.remove(watermarks.keySet().iterator().next()); // The least recently used caller.
                 callerEvicted = true;
             }
         }
-        return known;
+        return callerWatermarks;
     }
 
     static byte[] notReceived(long id) {

@@ -10,8 +10,9 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Holds the hash of the handshake so far and the keys derived during the handshake. This is the SymmetricState of the Noise
- * specification (section 5.2) with SHA-256. Not thread-safe.
+ * Holds the hash of the handshake so far and the keys derived during the handshake. This is the SymmetricState of the
+ * Noise Protocol Framework (section 5.2 of its specification) with SHA-256, and uses the names of that specification.
+ * Not thread-safe.
  */
 final class SymmetricState {
 

@@ -73,7 +73,8 @@ public final class TaskReceiver {
                             : "the task has another signature: " + task.signature()));
             return;
         }
-        // A node of another version can still send calls after it has dropped out of the cluster.
+        // The placement is the task's group and key parameter, by which the caller chose the partition. A node whose
+        // application version declares them differently can still send calls after it has dropped out of the cluster.
         String placement = call.headers().get(PendingCall.PLACEMENT);
         if (placement != null && !placement.equals(task.placement())) {
             responder.accept(refused(
@@ -109,7 +110,7 @@ public final class TaskReceiver {
         running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
     }
 
-    /** Returns the depth of the call, or 0 if the header is missing or malformed. */
+    /** Returns how deeply the call is nested in other task calls, or 0 if the header is missing or malformed. */
     private static int depth(Frame.Call call) {
         try {
             int depth = Integer.parseInt(call.headers().getOrDefault(PendingCall.DEPTH, "0"));

@@ -5,7 +5,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 
-/** Sends attempts to other nodes. {@link LinkTransport} is the built-in implementation. Implementations are thread-safe. */
+/**
+ * Sends attempts to other nodes. An attempt is one try to execute a task call on one node. {@link LinkTransport} is the
+ * built-in implementation. Implementations are thread-safe.
+ */
 public interface TaskTransport extends AutoCloseable {
 
     /**

@@ -8,8 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the headers of a call as a sequence of {@code byte length | name | short length | value}. Headers must never make
- * a call fail, so invalid headers are dropped in both directions. Stateless.
+ * Encodes and decodes the headers of a task call, which are the tracing headers and the engine's own headers
+ * ({@link PendingCall}), as a sequence of {@code byte length | name | short length | value}. Headers must never make a
+ * call fail, so invalid headers are dropped in both directions. Stateless.
  */
 final class TraceHeaders {
 

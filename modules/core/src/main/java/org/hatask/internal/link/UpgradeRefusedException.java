@@ -1,6 +1,9 @@
 package org.hatask.internal.link;
 
-/** Rejects an upgrade request with an HTTP status. The status reveals nothing that would help an attacker. */
+/**
+ * Rejects the WebSocket upgrade request with which a client tries to open a link, with an HTTP status. The status
+ * reveals nothing that would help an attacker.
+ */
 final class UpgradeRefusedException extends Exception {
 
     private final int status;
@@ -10,7 +13,10 @@ final class UpgradeRefusedException extends Exception {
         this.status = status;
     }
 
-    /** Returns the same rejection for every kind of invalid greeting. */
+    /**
+     * Returns the same rejection for every kind of invalid greeting, which is the first message of the
+     * {@link Handshake}.
+     */
     static UpgradeRefusedException unauthenticated() {
         return new UpgradeRefusedException(403, "missing or invalid greeting");
     }

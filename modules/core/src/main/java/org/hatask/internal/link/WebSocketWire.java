@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Wire} over a Jakarta WebSocket session. A container allows only one outstanding send. The container reports
- * completion on its own
- * thread, possibly after the peer's reply has arrived, so further messages are queued here. The monitor of {@code queue} guards the
- * queue and {@code busy}.
+ * A {@link Wire} over a Jakarta WebSocket session. A servlet container allows only one outstanding send. The container
+ * reports completion on its own thread, possibly after the peer's reply has arrived, so further messages are queued
+ * here. The monitor of {@code queue} guards the queue and {@code sending}.
  */
 final class WebSocketWire implements Wire {
 
@@ -28,7 +27,7 @@ final class WebSocketWire implements Wire {
     private final Session session;
     private final Executor closer;
     private final Queue<QueuedMessage> queue = new ArrayDeque<>();
-    private boolean busy;
+    private boolean sending;
 
     /** Creates a wire that closes the session on {@code closer}, because closing blocks in servlet containers. */
     WebSocketWire(Session session, Executor closer) {
@@ -41,11 +40,11 @@ final class WebSocketWire implements Wire {
     @Override
     public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
         synchronized (queue) {
-            if (busy) {
+            if (sending) {
                 queue.add(new QueuedMessage(message, done));
                 return;
             }
-            busy = true;
+            sending = true;
         }
         start(message, done);
     }
@@ -63,7 +62,7 @@ final class WebSocketWire implements Wire {
         QueuedMessage next;
         synchronized (queue) {
             next = queue.poll();
-            busy = next != null;
+            sending = next != null;
         }
         if (next != null) {
             start(next.message(), next.done());

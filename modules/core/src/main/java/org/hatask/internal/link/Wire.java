@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The socket of a link, with one implementation per WebSocket library. Implementations are thread-safe. */
+/** The socket of a {@link Link}, with one implementation per WebSocket library. Implementations are thread-safe. */
 interface Wire {
 
     /**
