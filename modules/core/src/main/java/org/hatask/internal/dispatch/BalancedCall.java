@@ -6,7 +6,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.spi.CandidateRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Presents a call and its candidate nodes to a custom strategy. */
+/**
+ * Presents a call and its candidate nodes to an application's own load balancing strategy. The key is the call's key
+ * argument as text, or null if the task has none.
+ */
 record BalancedCall(
         String taskName, Balance balance, @Nullable String key, List<Node> nodes, Strategies builtIn)
         implements CandidateRequest {

@@ -6,8 +6,9 @@ import org.hatask.internal.cluster.Node;
 import org.springframework.cloud.client.ServiceInstance;
 
 /**
- * Presents a node to Spring Cloud LoadBalancer. Two instances are equal if they have the same incarnation. A strategy's
- * state for a node therefore survives a change of the node's record, but not a restart.
+ * Presents a node to Spring Cloud LoadBalancer. Two instances are equal if they have the same incarnation, which is one
+ * run of a node from its start to its stop. A strategy's state for a node therefore survives a change of the node's
+ * published details, but not a restart.
  */
 public record CandidateInstance(Node node) implements ServiceInstance {
 

@@ -7,7 +7,10 @@ import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import reactor.core.publisher.Flux;
 
-/** Supplies a Spring Cloud LoadBalancer strategy with the candidates that the request contains. */
+/**
+ * Supplies a Spring Cloud LoadBalancer strategy with the candidates, which are the nodes that may execute a call. The
+ * candidates differ from call to call, so they come from the request and not from service discovery.
+ */
 public final class CandidateSupplier implements ServiceInstanceListSupplier {
 
     @Override

@@ -9,7 +9,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the most recent node choices for one task, for the explain endpoint. Thread-safe and lock-free. */
+/**
+ * Keeps the most recent node choices for one task, which {@code /actuator/ha/explain} shows to operators. Thread-safe
+ * and lock-free.
+ */
 final class DecisionLog {
 
     static final int CAPACITY = 20;

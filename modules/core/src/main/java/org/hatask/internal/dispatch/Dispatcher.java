@@ -35,9 +35,10 @@ import org.hatask.internal.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the steps that an {@link Execution} decides on. The caller of a synchronous task blocks meanwhile. A call of
- * a task that returns a future holds no thread. The task's method always runs on a thread of a {@link TaskExecutor}, on
- * this node or on another. Thread-safe.
+ * Carries out the calls of tasks that this node makes, except durable tasks. For each call, an {@link Execution}
+ * decides on the next step, such as sending an attempt to a node or waiting, and this class performs the step. The
+ * caller of a synchronous task blocks meanwhile. A call of a task that returns a future holds no thread. The task's
+ * method always runs on a thread of a {@link TaskExecutor}, on this node or on another. Thread-safe.
  */
 public final class Dispatcher implements AutoCloseable {
 
@@ -53,6 +54,10 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskIds taskIds;
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    /**
+     * When a member was last seen stopping, or null. Calls then wait longer for a node, because the member may be
+     * restarting.
+     */
     private volatile @Nullable Long lastMemberStopNanos;
 
     /**
@@ -130,6 +135,7 @@ public final class Dispatcher implements AutoCloseable {
             return call(execution, task, state, snapshot);
         } finally {
             finished.run();
+            // Has no effect if the call has finished regularly.
             execution.abandon();
         }
     }
@@ -245,9 +251,9 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when the wait is over. The timer is one of the inputs, so the future always
-     * completes. Only a completed future removes its callbacks from the other two inputs, which may live for a long
-     * time.
+     * Returns a future that completes when the wait is over: on the step's wake signal, when this node stops, or when
+     * the time is up. The future must complete in every case, because only then does {@code anyOf} remove its callbacks
+     * from the first two signals, which may live for a long time.
      */
     private CompletableFuture<?> wakeUp(TaskCallState state, Step.Wait wait) {
         CompletableFuture<Void> timer = new CompletableFuture<Void>()
@@ -307,8 +313,8 @@ public final class Dispatcher implements AutoCloseable {
         }
 
         /**
-         * Runs a later step. Callbacks on the result continue the caller's work, so their calls have the depth of this
-         * one.
+         * Runs a later step. Callbacks on the result continue the caller's work, so their calls have the {@linkplain
+         * Nesting depth} of this call.
          */
         private void resume(Runnable step) {
             callbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
@@ -360,12 +366,12 @@ public final class Dispatcher implements AutoCloseable {
                 execution.onOutcome(request.node(), normalize(request, known));
                 return true;
             }
-            boolean first = pendingOutcome == null;
+            boolean isFirstWait = pendingOutcome == null;
             pendingOutcome = pending;
-            if (first) {
+            if (isFirstWait) {
                 result.whenComplete((value, error) -> cancelIfCancelled());
             } else {
-                cancelIfCancelled(); // The call may have been cancelled before inFlight was set.
+                cancelIfCancelled(); // The call may have been cancelled before pendingOutcome was set.
             }
             Attempt attempt = request.attempt();
             pending.copy()

@@ -4,7 +4,11 @@ import java.time.Instant;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the interceptor to the durable module, which stores durable calls and schedules. */
+/**
+ * Connects {@link HaTaskInterceptor} to the durable module, on which this module cannot depend. That module keeps calls
+ * (as <em>durable tasks</em>) and schedules in the task store, so that they survive a restart. A <em>firing</em> is a
+ * call that Spring's scheduler makes.
+ */
 public interface DurableCalls {
 
     /**
@@ -22,7 +26,7 @@ public interface DurableCalls {
     boolean isScheduled(TaskDefinition task);
 
     /**
-     * Reports the outcome of a run that Spring's scheduler started, for the status.
+     * Reports the outcome of a run that Spring's scheduler started, for the status that operators see.
      *
      * @param error null if the run succeeded, or was left to another node
      */

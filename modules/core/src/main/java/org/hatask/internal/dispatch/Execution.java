@@ -41,20 +41,23 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one call. This class only decides; {@link Dispatcher} performs the steps. The dispatcher gets
- * each step from {@link #next()}, and passes the outcome of a {@link Step.SendAttempt} or {@link Step.QueryOutcome} to
- * {@link #onOutcome}. If the caller stops waiting, the dispatcher calls {@link #abandon}.
+ * The state machine of one call of a task, on the calling node: chooses a node for each attempt, and decides whether to
+ * wait, retry or finish. This class only decides; {@link Dispatcher} performs the steps. The dispatcher gets each step
+ * from {@link #next()}, and passes the outcome of a {@link Step.SendAttempt} or {@link Step.QueryOutcome} to {@link
+ * #onOutcome}. If the caller stops waiting, the dispatcher calls {@link #abandon}.
  *
- * <p>A <em>direct call</em> is a call that is not stored as a durable task. A <em>rerun</em> is a repeated attempt that
- * does not count towards {@code maxAttempts}. All retry rules of direct calls are in this class:
+ * <p>A <em>direct call</em> is a call that is not stored as a durable task. A <em>scheduled run</em> is a direct call
+ * that Spring's scheduler makes. A <em>nested</em> call is one that a task makes. A <em>rerun</em> is a repeated
+ * attempt that does not count towards {@code maxAttempts}. All retry rules of direct calls are in this class:
  *
  * <ul>
  *   <li>Not sent or refused: the method did not run, so the same attempt goes to another node until its deadline.
  *   <li>Unknown because the connection broke: if the node is still a member, the node is queried for the outcome.
  *   <li>Failed or unknown: another attempt follows only if the task's {@code retry} allows one. Nodes that have not
  *       been tried come first.
- *   <li>Interrupted by the engine: like unknown, but the attempt does not count towards {@code maxAttempts}. A
- *       scheduled run needs no {@code retry} for this, and the loss of its node counts as an interruption.
+ *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt does not count towards {@code
+ *       maxAttempts}. A scheduled run needs no {@code retry} for this, and the loss of its node counts as an
+ *       interruption.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
  *   <li>Succeeded or cancelled: the call is finished.
  * </ul>
@@ -72,14 +75,15 @@ final class Execution {
     private static final Duration QUERY_PAUSE = Duration.ofMillis(200);
 
     /**
-     * How long a nested call waits for busy nodes. A node refuses such a call only at the limits of a link.
-     * The parents of the call may have used up those limits, so a longer wait could deadlock.
+     * How long a nested call waits for busy nodes. A node refuses such a call as busy only if the connection from the
+     * caller has reached its limits. The tasks that enclose the call may have used up those limits, so a longer wait
+     * could deadlock.
      */
     static final Duration NESTED_MAX_WAIT = Duration.ofSeconds(3);
 
     /**
-     * How many interruptions of one call use up no attempt. Later ones do, so that a call ends while masters change in
-     * a loop.
+     * The maximum number of reruns of one call. Later interruptions count towards {@code maxAttempts}, so that a call
+     * ends even if the master keeps changing.
      */
     static final int MAX_RERUNS = 10;
 
@@ -99,7 +103,7 @@ final class Execution {
     private final long startedNanos;
     private final long callDeadline;
 
-    /** Nodes, by incarnation, on which the method was or may have been started. */
+    /** Nodes, by incarnation (the id of one run of a node), on which the method was or may have been started. */
     private Set<String> attemptedNodes = Set.of();
     /** Nodes that have refused this call permanently. */
     private Set<String> incapableNodes = Set.of();
@@ -186,7 +190,7 @@ final class Execution {
     /**
      * @param callerContext the context that was captured from the caller's thread
      * @param localOnly whether only this node may execute the call
-     * @param key the key of the call, or null if the task has no key
+     * @param key the argument that selects the node or the partition, as text, or null if the task has no key
      * @param decisions records the chosen nodes
      * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
      * @param depth how many tasks enclose the call
@@ -296,6 +300,9 @@ final class Execution {
         return waitForNode(view, capableNodes);
     }
 
+    /**
+     * Returns the nodes that have the role of the task. Draining nodes are a last resort if no other node has the task.
+     */
     private List<Node> candidates(ClusterView view) {
         List<Node> regularNodes = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
         if (task.role() == Role.MASTER
@@ -337,20 +344,20 @@ final class Execution {
             return availableNodes;
         }
         List<Node> untriedNodes = without(availableNodes, attemptedNodes);
-        List<Node> choice = untriedNodes.isEmpty() ? availableNodes : untriedNodes;
-        List<Node> healthyNodes = environment.healthGate().admitNodes(choice);
-        if (healthyNodes.isEmpty() && choice.size() < availableNodes.size()) {
+        List<Node> preferredNodes = untriedNodes.isEmpty() ? availableNodes : untriedNodes;
+        List<Node> healthyNodes = environment.healthGate().admitNodes(preferredNodes);
+        if (healthyNodes.isEmpty() && preferredNodes.size() < availableNodes.size()) {
             healthyNodes = environment.healthGate().admitNodes(availableNodes);
         }
-        return healthyNodes.isEmpty() ? environment.healthGate().fallbackNodes(choice) : healthyNodes;
+        return healthyNodes.isEmpty() ? environment.healthGate().fallbackNodes(preferredNodes) : healthyNodes;
     }
 
     /**
      * Chooses a node whose circuit breaker permits the attempt. The last remaining node is used regardless of its
      * breaker. Returns null if the load balancer selects no node.
      */
-    private Step.@Nullable SendAttempt selectNode(List<Node> choice, Attempt attempt, Node self) {
-        for (List<Node> remainingNodes = choice; ; ) {
+    private Step.@Nullable SendAttempt selectNode(List<Node> preferredNodes, Attempt attempt, Node self) {
+        for (List<Node> remainingNodes = preferredNodes; ; ) {
             Node node = environment.chooser().choose(task, key, remainingNodes).orElse(null);
             if (node == null) {
                 return null;
@@ -364,7 +371,7 @@ final class Execution {
                 currentAttempt = new CurrentAttempt(
                         traced,
                         permit,
-                        decisions.add(now, taskId, attempt.number(), node, choice.size()),
+                        decisions.add(now, taskId, attempt.number(), node, preferredNodes.size()),
                         attemptObserver,
                         now);
                 return new Step.SendAttempt(node, traced);
@@ -373,6 +380,7 @@ final class Execution {
         }
     }
 
+    /** Removes the nodes that were excluded manually, by forcing their circuit breakers open. */
     private List<Node> withoutForcedOpen(List<Node> nodes) {
         List<Node> allowed = environment.healthGate().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
@@ -429,8 +437,8 @@ final class Execution {
         // If the nodes are only busy, a top-level call waits until its deadline.
         // For any other obstacle, the call waits as long as for an election.
         long waitLimit = allNodesOnlyBusy ? searchingSince + NESTED_MAX_WAIT.toNanos() : endOfWaitForNode(view);
-        boolean unlimited = allNodesOnlyBusy ? depth == 0 : untilInterrupted;
-        long until = unlimited || attemptDeadline - waitLimit < 0 ? attemptDeadline : waitLimit;
+        boolean waitsUntilDeadline = allNodesOnlyBusy ? depth == 0 : untilInterrupted;
+        long until = waitsUntilDeadline || attemptDeadline - waitLimit < 0 ? attemptDeadline : waitLimit;
         if (until - now <= 0) {
             return failUndispatched(notAcceptedError(view, noCandidate, Duration.ofNanos(now - searchingSince)));
         }
@@ -572,6 +580,7 @@ final class Execution {
     void onOutcome(Node node, Outcome outcome) {
         readClock();
         CurrentAttempt finishedAttempt = currentAttempt;
+        // A call id means that only the connection broke, so the node may still have the outcome.
         if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && finishedAttempt != null) {
             query = new OutcomeQuery(
                     node,
@@ -597,6 +606,7 @@ final class Execution {
 
     /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
     private boolean isRerun(Outcome.Unknown unknown) {
+        // isRun() means a scheduled run here. allowsAnother(1) means that the task has retry configured.
         boolean eligible = task.isRun()
                 ? !unknown.timedOut()
                 : unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED && retry.allowsAnother(1);
@@ -607,6 +617,7 @@ final class Execution {
         return task.onNodeLoss() == NodeLoss.RERUN && reruns < MAX_RERUNS;
     }
 
+    /** Returns whether the settings allow a retry after this unknown outcome, if attempts remain. */
     private boolean mayRepeat(Outcome.Unknown unknown, HaException error) {
         return (unknown.timedOut() || task.onNodeLoss() == NodeLoss.RERUN) && retry.covers(error);
     }
@@ -638,6 +649,7 @@ final class Execution {
         if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
+            // A scheduled run that failed only because its nested call was interrupted or lost counts as interrupted.
             boolean rerun = task.isRun() && mayRerun() && (failed.isInterruptedCall() || failed.isLostCall());
             reruns += rerun ? 1 : 0;
             retryOrFail(node, failed.error(), CallResult.FAILED, rerun || retry.covers(failed), !rerun);
@@ -746,7 +758,8 @@ final class Execution {
         HaException error = unknown.timedOut()
                 ? new TaskTimeoutException(message, task.name(), taskId, node.id(), null)
                 : new TaskOutcomeUnknownException(message, task.name(), taskId, node.id(), null);
-        // A durable task or scheduled run that fails with this exception counts as interrupted or lost, too.
+        // Outcome.Failed looks for these suppressed exceptions, so that a durable task or scheduled run that fails with
+        // this error counts as interrupted or lost, too.
         if (unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED) {
             error.addSuppressed(new InterruptedException(unknown.reason()));
         } else if (unknown.cause() == Outcome.Unknown.Cause.LOST) {

@@ -15,7 +15,10 @@ import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
-/** Builds an {@link Explanation} with the same rules as {@link Execution}, but without choosing a node. Thread-safe. */
+/**
+ * Shows an operator which nodes could receive a call of a task now, and why the others could not. Builds the {@link
+ * Explanation} with the same rules as {@link Execution}, but without choosing a node. Thread-safe.
+ */
 record Explainer(
         NodeChooser chooser, NodeHealthGate healthGate, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param task the name of the task
  * @param role which nodes may execute the task
  * @param strategy a value of {@code ha.dispatch.balance}, or the class name of a custom strategy
- * @param key the key in the request, or null
+ * @param key the value of the task's key parameter that the operator asked about, or null
  * @param scoreMeaning a description of the scores, or null if there are no scores
  * @param nodes all members
  * @param retryBudget the retry budget that all tasks of this node share

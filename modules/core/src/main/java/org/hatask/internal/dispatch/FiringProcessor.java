@@ -12,8 +12,9 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
 /**
  * Extends Spring's {@code @Scheduled} processor to mark the thread while the scheduler fires a method. A
- * <em>firing</em> is a call that the scheduler makes because a scheduled time has come. Only this mark
- * distinguishes a firing from an ordinary call of the same method. Scheduling, listing and observing scheduled methods
+ * <em>firing</em> is a call that the scheduler makes because a scheduled time has come. Only this mark distinguishes a
+ * firing from an ordinary call of the same method. {@link HaTaskInterceptor} needs the distinction, because the
+ * scheduler fires on every node but the task must run only once. Scheduling, listing and observing scheduled methods
  * work as in Spring.
  */
 public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor {
@@ -36,8 +37,8 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     }
 
     /**
-     * Returns the planned time if this call is the firing of the task, otherwise null. Clears the mark, because nested
-     * calls of the method are ordinary calls.
+     * Returns the scheduled time if this call is the firing of the task, otherwise null. Clears the mark, because
+     * nested calls of the method are ordinary calls.
      */
     static @Nullable Instant consumeFiring(TaskDefinition task) {
         if (!isFiring(task)) {
@@ -48,7 +49,8 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     }
 
     /**
-     * Marks the thread and delegates to Spring's runnable. Has the same type, because other code inspects that type.
+     * Marks the thread and delegates to Spring's runnable. Extends {@link ScheduledMethodRunnable}, because code that
+     * lists scheduled methods checks for that type.
      */
     private static final class Firing extends ScheduledMethodRunnable {
 

@@ -28,8 +28,9 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Intercepts the calls of one bean's tasks, and passes them to the {@link Dispatcher} or to the task store.
- * Thread-safe.
+ * The entry point of every task call: the advice on the proxy of a bean with {@code @HaTask} methods. Passes a call to
+ * the task store if the task is durable, and otherwise (a <em>direct</em> call) to the {@link Dispatcher}. A call that
+ * Spring's scheduler makes is a <em>firing</em>; see {@link FiringProcessor}. Thread-safe.
  */
 public final class HaTaskInterceptor implements MethodInterceptor {
 
@@ -72,9 +73,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task == null || engine.get().invoker().consumeMarker(task)) {
             return invocation.proceed();
         }
-        Engine ha = engine.get();
+        Engine services = engine.get();
         if (!task.isReactive()) {
-            return dispatch(task, invocation, ha);
+            return dispatch(task, invocation, services);
         }
         // The subscription may happen on another thread than the call of the method.
         int depthAtAssembly = Nesting.depthOfNextCall();
@@ -82,12 +83,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 Math.max(
                         depthAtAssembly,
                         context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
-                () -> dispatchAsMono(task, invocation, ha)));
+                () -> dispatchAsMono(task, invocation, services)));
     }
 
-    private Mono<?> dispatchAsMono(TaskDefinition task, MethodInvocation invocation, Engine ha) {
+    private Mono<?> dispatchAsMono(TaskDefinition task, MethodInvocation invocation, Engine services) {
         try {
-            return dispatch(task, invocation, ha) instanceof CompletableFuture<?> future
+            return dispatch(task, invocation, services) instanceof CompletableFuture<?> future
                     ? Mono.fromFuture(future)
                     : Mono.empty();
         } catch (Throwable e) {
@@ -95,44 +96,50 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
     }
 
-    private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
+    private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine services)
+            throws Throwable {
         if (FiringProcessor.isFiring(task)) {
-            if (ha.durable().isScheduled(task) || !ha.mastership().isHeld()) {
-                ha.durable().recordFiring(task, null);
+            // Spring fires on every node. Ignore the firing if a stored schedule runs the task, or if this node is not
+            // the master.
+            if (services.durable().isScheduled(task) || !services.mastership().isHeld()) {
+                services.durable().recordFiring(task, null);
                 return defaultResult(task);
             }
-            return fire(task, invocation, ha);
+            return fire(task, invocation, services);
         }
-        if (isManuallyScheduled(ha) && warnedTasks.add(task.name())) {
+        if (isManuallyScheduled(services) && warnedTasks.add(task.name())) {
             log.warn(
                     "Task {} is called by Spring's TaskScheduler, so it runs once for every node that schedules it."
                             + " Use HaSchedules to run the task once per cluster",
                     task);
         }
-        return call(task, invocation, ha);
+        return call(task, invocation, services);
     }
 
     /** Runs a scheduled task that has no stored schedule. Spring's scheduler logs the exception of a failed run. */
-    private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
+    private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine services)
+            throws Throwable {
         try {
-            Object result = call(task.asRun(), invocation, ha);
-            ha.durable().recordFiring(task, null);
+            Object result = call(task.asRun(), invocation, services);
+            services.durable().recordFiring(task, null);
             return result;
         } catch (Throwable e) {
-            ha.durable().recordFiring(task, e);
+            services.durable().recordFiring(task, e);
             throw e;
         }
     }
 
-    private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine ha) throws Throwable {
-        if (task.offRole() != OffRole.FORWARD && !hasRole(task, invocation.getArguments(), ha)) {
+    private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine services)
+            throws Throwable {
+        // With SKIP or REJECT the call is never sent to another node, so this node must have the role.
+        if (task.offRole() != OffRole.FORWARD && !hasRole(task, invocation.getArguments(), services)) {
             if (task.offRole() == OffRole.SKIP) {
                 return defaultResult(task);
             }
             throw new TaskRejectedException(
                     "Task " + task + " was not executed: it requires the role " + task.role()
                             + " and has offRole = REJECT, but node "
-                            + ha.cluster().view().self().id() + " does not have that role.",
+                            + services.cluster().view().self().id() + " does not have that role.",
                     task.name(),
                     null);
         }
@@ -140,17 +147,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             throw blockingCallError(task);
         }
         if (task.isDurable()) {
-            return ha.durable().call(task, invocation.getArguments(), FiringProcessor.consumeFiring(task));
+            return services.durable().call(task, invocation.getArguments(), FiringProcessor.consumeFiring(task));
         }
         return task.async()
-                ? ha.dispatcher().callAsync(task, invocation.getArguments())
-                : ha.dispatcher().call(task, invocation.getArguments());
+                ? services.dispatcher().callAsync(task, invocation.getArguments())
+                : services.dispatcher().call(task, invocation.getArguments());
     }
 
-    /** Returns whether a Spring scheduler calls the task directly, without {@code @Scheduled}. */
-    private static boolean isManuallyScheduled(Engine ha) {
+    /** Returns whether the application has passed the call to a Spring scheduler itself, without {@code @Scheduled}. */
+    private static boolean isManuallyScheduled(Engine services) {
         String thread = Thread.currentThread().getName();
-        for (String scheduler : ha.schedulers()) {
+        for (String scheduler : services.schedulers()) {
             if (thread.startsWith(scheduler)) {
                 return !FiringProcessor.isFiring() && TaskContext.find().isEmpty();
             }
@@ -196,20 +203,20 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return task != null ? task : tasks.get(invocation.getMethod());
     }
 
-    private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Engine ha) {
+    private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Engine services) {
         return switch (task.role()) {
                     case MASTER ->
-                        ha.mastership()
-                                        .heldEpoch(ha.cluster()
+                        services.mastership()
+                                        .heldEpoch(services.cluster()
                                                 .view()
                                                 .partition(
                                                         task.group(),
                                                         task.balance().key(arguments)))
                                 != 0;
-                    case WORKER -> !ha.mastership().isHeld();
+                    case WORKER -> !services.mastership().isHeld();
                     case ANY -> true;
                 }
-                && ha.cluster().view().self().acceptsTasks();
+                && services.cluster().view().self().acceptsTasks();
     }
 
     private static @Nullable Object defaultResult(TaskDefinition task) {

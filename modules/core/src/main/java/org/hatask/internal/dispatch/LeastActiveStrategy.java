@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Picks two nodes at random and chooses the one with fewer tasks in flight, or the first on a tie. The load of other
- * nodes is slightly out of date. If all nodes were compared, every caller would choose the same node.
+ * nodes is slightly out of date. So if all nodes were compared, every caller would choose the same node and overload
+ * it.
  *
  * @param load returns the estimated number of tasks in flight on a node
  * @param random returns a number from 0 (inclusive) to its argument (exclusive)

@@ -9,7 +9,10 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a call should wait when no master accepts the call. */
+/**
+ * Decides whether a call of a {@code MASTER} task should wait or fail at once when no master accepts the call. Waiting
+ * helps during an election or a hand-over, but not if an operator must first appoint a master.
+ */
 @FunctionalInterface
 interface MasterWaitPolicy {
 

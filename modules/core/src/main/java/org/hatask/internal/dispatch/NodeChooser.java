@@ -16,7 +16,7 @@ public interface NodeChooser {
     /**
      * Chooses a node.
      *
-     * @param key the key of the call, or null if the task has no key parameter
+     * @param key the call's key argument as text, or null if the task has no key parameter
      * @param candidates at least one node
      * @return one of the candidates, or empty if the strategy selects none
      */

@@ -18,9 +18,10 @@ import org.hatask.internal.link.ReportListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the number of tasks in flight on each node. This node's own calls are counted exactly. The calls of other
- * nodes (the foreign load) come from the last heartbeat. A heartbeat also includes this node's calls, which are
- * recognized by the prefix of their task ids and subtracted. Thread-safe and lock-free.
+ * Estimates the number of tasks in flight on each node, for the load balancing strategies. This node's own calls are
+ * counted exactly. The calls of other nodes (the foreign load) come from the {@link NodeReport} in the executing node's
+ * last heartbeat. A heartbeat also includes this node's calls, which are recognized by the prefix of their task ids and
+ * subtracted. Thread-safe and lock-free.
  */
 public final class NodeLoads implements ReportListener {
 
@@ -30,6 +31,7 @@ public final class NodeLoads implements ReportListener {
     private final IntSupplier localInFlight;
     private final long staleNanos;
     private final LongSupplier nanoTime;
+    // Both maps are keyed by the incarnation (the id of one run) of the executing node.
     private final Map<String, AtomicInteger> ownCalls = new ConcurrentHashMap<>();
     private final Map<String, ForeignLoad> foreignLoads = new ConcurrentHashMap<>();
 

@@ -5,7 +5,8 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current scores of the candidates under one strategy.
+ * The scores that a load balancing strategy currently gives to the candidate nodes of a task. Used only for an {@link
+ * Explanation}.
  *
  * @param strategy the name of the strategy
  * @param scoreMeaning a description of the scores, or null if there are no scores

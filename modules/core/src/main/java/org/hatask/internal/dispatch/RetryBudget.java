@@ -11,10 +11,10 @@ import org.slf4j.LoggerFactory;
  * Limits the retries of all tasks on this node to a share of the calls, plus a minimum number per second. When all
  * calls fail, the load then grows by that share instead of being multiplied by {@code maxAttempts}.
  *
- * <p>A call only increments a counter. The balance is updated when a retry is requested, under this object's monitor.
- * The update assumes that the calls since the last update were evenly spread. Credit from calls decays with a time
- * constant of ten seconds, so that an hour without failures does not allow a retry storm. Credit from time is capped at
- * the amount of one second.
+ * <p>Each retry costs one unit of <em>credit</em>, which calls and elapsed time earn. A call only increments a counter.
+ * The credit is updated when a retry is requested, under this object's monitor. The update assumes that the calls since
+ * the last update were evenly spread. Credit from calls decays with a time constant of ten seconds, so that an hour
+ * without failures does not allow a retry storm. Credit from time is capped at the amount of one second.
  */
 public final class RetryBudget {
 
@@ -91,6 +91,7 @@ public final class RetryBudget {
         if (perSecond == 0 || missingCredit / perSecond > atMost.toNanos() / 1e9) {
             return Duration.ofNanos(-1);
         }
+        // Borrow: the credit becomes negative, and returns to zero during the returned delay.
         earnedByTime -= 1 - earnedByCalls;
         earnedByCalls = 0;
         return Duration.ofNanos((long) Math.ceil(missingCredit / perSecond * 1e9));
@@ -116,6 +117,7 @@ public final class RetryBudget {
         long totalCalls = calls.sum();
         double decay = seconds / DECAY_SECONDS;
         double remainingFraction = Math.exp(-decay);
+        // The average decay of credit that was earned evenly since the last update. The limit avoids dividing by 0.
         double newCreditFraction = decay < 1e-6 ? 1 : (1 - remainingFraction) / decay;
         earnedByCalls = earnedByCalls * remainingFraction + share * (totalCalls - countedCalls) * newCreditFraction;
         earnedByTime = Math.min(perSecond, earnedByTime + perSecond * seconds);

@@ -54,6 +54,8 @@ public final class RetryPolicy {
     }
 
     private static boolean matches(List<Class<? extends Throwable>> types, Outcome.Failed failed) {
+        // A RemoteTaskException only replaces an exception that this node cannot recreate, so the original type names
+        // decide.
         return types.stream()
                 .anyMatch(type -> type.isInstance(failed.error()) && !(failed.error() instanceof RemoteTaskException)
                         || failed.typeNames().contains(type.getName()));

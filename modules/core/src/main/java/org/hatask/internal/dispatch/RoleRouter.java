@@ -13,7 +13,12 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
-/** Determines which members may execute a task, and describes why the others may not. */
+/**
+ * Determines which members of the cluster may execute a task, and describes why the others may not. A
+ * <em>candidate</em> is a member that has the task's {@link Role} and accepts calls. It is <em>compatible</em> if its
+ * version of the application has the task with the same signature. A <em>draining</em> node is finishing its work
+ * before it stops.
+ */
 public final class RoleRouter {
 
     private RoleRouter() {}
@@ -90,7 +95,7 @@ public final class RoleRouter {
                         .orElse(null);
     }
 
-    /** Returns the candidates whose records declare the task with a matching signature. */
+    /** Returns the candidates that declare the task with a matching signature. */
     static List<Node> compatible(List<Node> candidates, TaskDefinition task) {
         return filter(candidates, node -> node.findIncompatibility(task.nameOn(node), task.signature())
                 .isEmpty());

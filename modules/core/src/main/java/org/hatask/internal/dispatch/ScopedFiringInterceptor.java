@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 
 /**
- * Intercepts the scheduled tasks of a bean behind a scoped proxy. Spring's scheduler calls the bean directly and so
- * bypasses the dispatch, which is on the scoped proxy. This interceptor redirects the firing to that proxy. The
- * executor's later call of the method passes through.
+ * Intercepts the scheduled tasks of a bean behind a scoped proxy. Spring's scheduler calls the target bean and so
+ * bypasses {@link HaTaskInterceptor}, which is on the scoped proxy. This interceptor redirects the scheduler's call
+ * (the <em>firing</em>) to that proxy. The executor's later call of the method passes through.
  */
 public final class ScopedFiringInterceptor implements MethodInterceptor {
 

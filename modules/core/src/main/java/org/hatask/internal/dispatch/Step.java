@@ -7,7 +7,10 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.jspecify.annotations.Nullable;
 
-/** The next action that an {@link Execution} requests from the {@link Dispatcher}. */
+/**
+ * The next action that an {@link Execution} requests from the {@link Dispatcher}. The execution decides how one call of
+ * a task proceeds, and the dispatcher sends and waits.
+ */
 sealed interface Step {
 
     /** A step whose outcome the dispatcher must report to the execution. */

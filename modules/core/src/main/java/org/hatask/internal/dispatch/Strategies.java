@@ -12,8 +12,9 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the built-in strategies, and applies the preference for this node's zone before them. The consistent hash
- * ignores zones, because all nodes must choose the same node for a key. Thread-safe.
+ * Holds the built-in load balancing strategies. If zones are preferred, a strategy sees only the candidates in this
+ * node's zone, unless that zone has none. The consistent hash ignores zones, because all nodes must choose the same
+ * node for a key. Thread-safe.
  */
 public final class Strategies {
 

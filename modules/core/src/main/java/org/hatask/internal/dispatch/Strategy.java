@@ -5,14 +5,17 @@ import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
-/** An algorithm that chooses among nodes. Implementations are thread-safe and do not block for long. */
+/**
+ * A built-in load balancing algorithm, which chooses among the nodes that may execute a call (the candidates).
+ * Implementations are thread-safe and do not block for long.
+ */
 interface Strategy {
 
     /**
      * Chooses one of the candidates.
      *
      * @param task the name of the task
-     * @param key the key of the call, or null if the task has no key
+     * @param key the call's key argument as text, or null if the task has no key
      * @param candidates at least one node
      */
     Node choose(String task, @Nullable String key, List<Node> candidates);

@@ -3,8 +3,8 @@ package org.hatask.internal.dispatch;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Generates the ids of calls. An id starts with the caller's incarnation, so ids never repeat in a cluster.
- * Thread-safe.
+ * Generates the ids of calls. An id starts with the caller's incarnation, which is the unique id of one run of a node,
+ * so ids never repeat in a cluster. Thread-safe.
  */
 final class TaskIds {
 

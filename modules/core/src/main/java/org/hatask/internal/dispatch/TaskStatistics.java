@@ -57,7 +57,7 @@ public final class TaskStatistics {
         recentDurations.add(tookNanos);
     }
 
-    /** Counts a call as waiting for a node until {@code woken} completes. */
+    /** Counts a call as waiting for a node until {@code endOfWait} completes. */
     void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> endOfWait) {
         obstaclesByWait.put(endOfWait, obstacle);
         endOfWait.whenComplete((done, error) -> obstaclesByWait.remove(endOfWait));

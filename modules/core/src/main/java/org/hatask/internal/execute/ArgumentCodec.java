@@ -46,7 +46,7 @@ public interface ArgumentCodec {
     Object readResult(TaskDefinition task, byte[] json);
 
     /**
-     * Serializes the checkpoint that a durable task saves for its next attempt.
+     * Serializes a checkpoint, which is the value that a durable task saves so that its next attempt can resume.
      *
      * @throws CodecException if the value is not serializable
      */

@@ -3,13 +3,13 @@ package org.hatask.internal.execute;
 import org.hatask.internal.cluster.Partition;
 
 /**
- * One try to execute a call on one node.
+ * One try to execute a call on one node. A call is one invocation of a task, and has several attempts if it is retried.
  *
  * @param task the task to execute
  * @param taskId the id of the call, which is the same for all of its attempts
  * @param number the number of the attempt, starting at 1
  * @param partition the partition whose master executes the attempt; {@link Partition#CLUSTER} if the task has no group
- * @param epoch the epoch under which a {@code MASTER} task runs; 0 for other tasks
+ * @param epoch the epoch (the number of the mastership) under which a {@code MASTER} task runs; 0 for other tasks
  * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}
  * @param callerNode the id of the calling node
  * @param callerContext the result of {@link CallerContext#capture} on the caller's thread; may be empty
@@ -28,7 +28,7 @@ public record Attempt(
         Trace trace,
         int depth) {
 
-    /** Creates an attempt that no task has called. */
+    /** Creates an attempt of depth 0, whose caller is not a task. */
     public Attempt(
             TaskDefinition task,
             String taskId,

@@ -16,9 +16,10 @@ import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.util.ClassUtils;
 
 /**
- * The settings that determine how a node is chosen for a task.
+ * The settings that determine how a node is chosen for a task. The <em>key</em> of a call is the text of one of its
+ * arguments. The key selects the node for a consistent hash, or the partition for a task with a group.
  *
- * @param strategy never {@link Balance#DEFAULT}
+ * @param strategy the load balancing strategy; never {@link Balance#DEFAULT}, which is already resolved
  * @param keyParameter the index of the parameter with {@link BalanceKey} or {@link MasterKey}, or {@link #NO_KEY}
  */
 public record BalanceSettings(Balance strategy, int keyParameter) {
@@ -64,6 +65,7 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
     /**
      * Returns the index of the key parameter, or {@link #NO_KEY}.
      *
+     * @param where names the method and its bean in error messages
      * @param annotation the annotation that marks the key, on the method or in an interface
      */
     static int keyParameter(String where, Method method, Class<? extends Annotation> annotation) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Estimates for one {@link Drain} how long a call takes, from the finished and the running attempts of the same task on
- * this node.
+ * this node. A drain ends the running attempts before a shutdown or a change of the master. It needs the estimate to
+ * decide whether a new call can finish in time.
  *
  * <p>Some tasks are quick or slow depending on their arguments. Once a task has been slow during the drain, its calls
  * are therefore also distinguished by their arguments. Thread-safe.
@@ -84,10 +85,11 @@ final class CallEstimates {
     Estimate estimate(RunningAttempt attempt) {
         CallKey call = CallKey.of(attempt);
         List<RunningAttempt> slowAttempts = runningAttempts.stream()
-                .filter(entry -> entry.taskName().equals(call.task())
-                        && entry.runningFor().compareTo(QUICK) >= 0)
+                .filter(runningAttempt -> runningAttempt.taskName().equals(call.task())
+                        && runningAttempt.runningFor().compareTo(QUICK) >= 0)
                 .toList();
-        slowAttempts.forEach(entry -> markSlow(entry, entry.runningFor()));
+        slowAttempts.forEach(runningAttempt -> markSlow(runningAttempt, runningAttempt.runningFor()));
+        // The task has been slow, but never with these arguments, with which it has already been quick.
         if (longestSlowDurations.containsKey(call.task()) && quickCalls.contains(call) && !slowCalls.contains(call)) {
             return new Estimate(QUICK, true);
         }

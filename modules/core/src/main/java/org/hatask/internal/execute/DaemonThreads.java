@@ -10,8 +10,8 @@ import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.HeapGuard;
 
 /**
- * Creates numbered daemon threads for the engine. The threads inherit no thread-locals. Otherwise the tenant or user of
- * the creating thread would be visible to all later work.
+ * Creates numbered daemon threads for HA Task's own work. The threads inherit no thread-locals. Otherwise the tenant or
+ * user of the creating thread would be visible to all later work.
  */
 public final class DaemonThreads implements ThreadFactory {
 
@@ -43,6 +43,7 @@ public final class DaemonThreads implements ThreadFactory {
                 core, max, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix)) {
             @Override
             protected void beforeExecute(Thread thread, Runnable task) {
+                // While the heap is full, wait instead of losing the job to an OutOfMemoryError.
                 HeapGuard.awaitAvailable();
             }
         };

@@ -18,10 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the deadlocks between a task and its caller that {@link Nesting} cannot prevent: waits for a lock, for the
- * connections of a pool, and for threads when a task makes its calls on threads of its own.
+ * Finds and ends deadlocks between a task and its caller. A task never runs on its caller's thread, so the task can
+ * block on something that the waiting caller holds.
  *
- * <p>Any thread may register a call. Only the watchdog thread calls {@link #check}.
+ * <p>A task that waits for its caller's lock, or for a connection pool that waiting callers have exhausted, is stopped.
+ * Tasks can also occupy all threads of a {@link FairPool} while their own calls wait in its queue. {@link Nesting}
+ * prevents that, except for calls from helper threads that a task has started. The pool then gets extra threads.
+ *
+ * <p>Any thread may register a call. Only the watchdog thread of {@link TaskExecutor} calls {@link #check}.
  */
 final class DeadlockDetector {
 
@@ -39,7 +43,7 @@ final class DeadlockDetector {
             "reactor.core.publisher.Mono", Set.of("block", "blockOptional"),
             "reactor.core.publisher.Flux", Set.of("blockFirst", "blockLast"));
 
-    /** HTTP clients wait for their responses in the same methods. */
+    /** The packages of HTTP clients, which also wait in the methods of {@link #JOINS}, but for the network. */
     private static final List<String> HTTP_CLIENTS =
             List.of("jdk.internal.net.http.", "org.springframework.http.client.");
 
@@ -50,7 +54,7 @@ final class DeadlockDetector {
      */
     private static final int UNPROVEN_CHECKS = 6;
 
-    /** A direct call that this node has made and that has not finished. */
+    /** An unfinished call that this node has made, other than of a durable task. */
     private static final class OpenCall {
 
         private final Thread caller = Thread.currentThread();
@@ -61,7 +65,7 @@ final class DeadlockDetector {
         }
     }
 
-    private final Set<OpenCall> calls = ConcurrentHashMap.newKeySet();
+    private final Set<OpenCall> openCalls = ConcurrentHashMap.newKeySet();
 
     private final boolean virtualThreads;
 
@@ -75,10 +79,10 @@ final class DeadlockDetector {
     private int stalledChecks;
 
     /**
-     * Positive for a few checks after a deadlock. The next callers in the queue of the pool usually cause the same
-     * deadlock.
+     * Positive for a few checks after a deadlock. The next callers in the queue of the connection pool usually cause
+     * the same deadlock, so their tasks are stopped without waiting for {@link #UNPROVEN_CHECKS}.
      */
-    private int alertChecks;
+    private int remainingAlertChecks;
 
     DeadlockDetector(boolean virtualThreads) {
         this.virtualThreads = virtualThreads;
@@ -87,25 +91,25 @@ final class DeadlockDetector {
     /**
      * Registers a call of the current thread.
      *
-     * @param resources the keys of the resources that the thread's transaction holds
+     * @param resources the objects, such as data sources, for which Spring has bound a connection to the thread
      * @return the action to run when the call has finished
      */
     Runnable register(List<Object> resources) {
         OpenCall call = new OpenCall(resources);
-        calls.add(call);
-        return () -> calls.remove(call);
+        openCalls.add(call);
+        return () -> openCalls.remove(call);
     }
 
     void check(Collection<RunningAttempt> running, Collection<FairPool> pools) {
-        if (calls.isEmpty()) {
+        if (openCalls.isEmpty()) {
             previousCalls = Set.of();
             return;
         }
         running.forEach(DeadlockDetector::checkLock);
         checkConnections(running);
         // A task that waits for a call of its helper thread leaves that call open from one check to the next.
-        boolean callIsStuck = previousCalls.stream().anyMatch(calls::contains);
-        previousCalls = Set.copyOf(calls);
+        boolean callIsStuck = previousCalls.stream().anyMatch(openCalls::contains);
+        previousCalls = Set.copyOf(openCalls);
         pools.forEach(pool -> pool.startBeyondLimit(thread -> callIsStuck && isJoining(thread)));
     }
 
@@ -119,6 +123,7 @@ final class DeadlockDetector {
             return;
         }
         ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+        // A wait with a timeout ends by itself, so it is not a deadlock.
         if (info != null
                 && info.getThreadState() != Thread.State.TIMED_WAITING
                 && attempt.blockedCallers().stream().anyMatch(caller -> caller.getId() == info.getLockOwnerId())) {
@@ -136,17 +141,18 @@ final class DeadlockDetector {
         Set<OpenCall> holders = holdersOfExhaustedPools();
         previousHolders = holders;
         stalledChecks = holders.isEmpty() || !holders.equals(earlierHolders) ? 0 : stalledChecks + 1;
-        alertChecks = Math.max(0, alertChecks - 1);
+        remainingAlertChecks = Math.max(0, remainingAlertChecks - 1);
         if (stalledChecks == 0) {
             return;
         }
         List<Thread> holderThreads = holders.stream().map(call -> call.caller).toList();
         for (RunningAttempt attempt : running) {
             Thread thread = attempt.thread();
-            boolean mayBlockHolder = (stalledChecks >= UNPROVEN_CHECKS || alertChecks > 0) && !attempt.isDurable()
-                    || attempt.blockedCallers().stream().anyMatch(holderThreads::contains);
+            boolean mayBlockHolder =
+                    (stalledChecks >= UNPROVEN_CHECKS || remainingAlertChecks > 0) && !attempt.isDurable()
+                            || attempt.blockedCallers().stream().anyMatch(holderThreads::contains);
             if (thread != null && mayBlockHolder && isWaitingForConnection(thread)) {
-                alertChecks = UNPROVEN_CHECKS;
+                remainingAlertChecks = UNPROVEN_CHECKS;
                 attempt.stopDeadlocked(
                         "the task waits for a database connection, and all connections of the pool are held by"
                                 + " callers that wait for tasks. Call tasks outside transactions and set"
@@ -163,7 +169,7 @@ final class DeadlockDetector {
     /** Returns the calls whose waiting callers together hold every connection of a pool. */
     private Set<OpenCall> holdersOfExhaustedPools() {
         Map<Object, Set<OpenCall>> byResource = new HashMap<>();
-        for (OpenCall call : calls) {
+        for (OpenCall call : openCalls) {
             call.resources.forEach(
                     key -> byResource.computeIfAbsent(key, k -> new HashSet<>()).add(call));
         }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a set of attempts to an end before a hand-over or a shutdown, without delaying new calls for long. The set is
- * called the <em>scope</em>: the attempts of one partition, or the attempts of this node.
+ * Brings a set of {@linkplain Attempt attempts} to an end before a hand-over (a planned change of the master) or a
+ * shutdown, without delaying new calls for long. The set is called the <em>scope</em>: the {@code MASTER} attempts of
+ * the partition that is handed over, or the other attempts of a node that shuts down.
  *
  * <p>Refusing all new calls at once would let one long attempt block every caller. So the drain alternates between
  * <em>serving</em>, in which new calls start, and a short <em>hold</em>, in which new calls are refused. No call is
@@ -201,7 +202,7 @@ final class Drain {
      *       must wait for a slow attempt anyway.
      * </ol>
      *
-     * @param hasSuccessor whether another node can execute the call after the drain
+     * @param hasSuccessor whether there is a successor, which is another node that can execute the call after the drain
      */
     boolean admits(RunningAttempt newAttempt, boolean hasSuccessor, long now) {
         if (isClosed()) {

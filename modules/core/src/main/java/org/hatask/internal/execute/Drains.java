@@ -19,9 +19,12 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns the {@link Drain}s of one executor, and decides which attempts may start while they are in progress. There is
- * one drain for each partition that is being handed over, and one for the shutdown of the node. A {@code MASTER}
- * attempt belongs to the drain of its partition; all other attempts belong to the drain of the node.
+ * Owns the {@link Drain}s of one executor, and decides which attempts may start while they are in progress. A drain
+ * lets running attempts finish before this node stops or hands a mastership over to another node. Each {@link
+ * Partition} has its own mastership.
+ *
+ * <p>There is one drain for each partition that is being handed over, and one for the shutdown of the node. A {@code
+ * MASTER} attempt belongs to the drain of its partition; all other attempts belong to the drain of the node.
  *
  * <p>A <em>stored</em> task is a durable task or a scheduled run from the task store. Such a task can wait in the
  * store, so a drain usually refuses it. A <em>direct call</em> has a waiting caller, so a drain serves it if possible.
@@ -82,7 +85,9 @@ public final class Drains {
     private final Map<Partition, HandOver> handOvers = new ConcurrentHashMap<>();
     private volatile @Nullable Shutdown shutdown;
     private volatile @Nullable Drain nodeDrain;
+    /** See {@link #setAwaitedTasks}. */
     private volatile Set<String> awaitedTasks = Set.of();
+
     private volatile boolean closed;
 
     Drains(
@@ -145,7 +150,8 @@ public final class Drains {
     }
 
     /**
-     * Tries to drain the attempts of a partition within a short hold, without interrupting any.
+     * Tries to drain the attempts of a partition without interrupting any, by refusing new calls for at most {@link
+     * DrainLimits#rebalancingHold}. Used for a hand-over that is optional.
      *
      * @return completes with true if the attempts have finished; after false, the partition admits attempts again
      */
@@ -192,6 +198,7 @@ public final class Drains {
                         : currentShutdown.peers().areStoppingWithTasks());
     }
 
+    /** Returns whether a stored task runs again after an interrupt. */
     private static boolean isRestartable(TaskDefinition task) {
         return task.onNodeLoss() == NodeLoss.RERUN;
     }
@@ -283,7 +290,10 @@ public final class Drains {
                 : new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " is stopping");
     }
 
-    /** Returns whether a task that runs on this node may have made the call, judging by the depths of both. */
+    /**
+     * Returns whether a task that runs on this node may have made the call. The real caller is unknown, but has a lower
+     * {@linkplain Nesting depth} than the call.
+     */
     private boolean mayBeNestedHere(Attempt call) {
         return runningAttempts.stream()
                 .anyMatch(runningAttempt ->
@@ -296,6 +306,7 @@ public final class Drains {
     private boolean masterAdmits(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
         Attempt attempt = runningAttempt.details();
         HandOver handOver = handOvers.get(attempt.partition());
+        // Without a hand-over, only a shutdown restricts attempts, and only those of stored tasks.
         if (handOver == null || handOver.epoch() != attempt.epoch()) {
             return !isStoredTask
                     || shutdown == null

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares threads among tasks so that a slow task cannot starve the others. Each task has its own queue of jobs. A
- * thread that has finished a job serves the queues in round-robin order, within the limits of {@link FairShares}.
+ * Shares threads among tasks so that a slow task cannot starve the others. A <em>job</em> is the work of one attempt,
+ * and occupies one <em>slot</em> while it runs. Each task has its own queue of jobs. A thread that has finished a job
+ * serves the queues in round-robin order, within the limits of {@link FairShares}.
  *
  * <p>Waking a thread is the largest cost of a short call, so at most one thread is being woken at a time. That thread
  * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
@@ -103,6 +104,8 @@ final class FairPool {
             queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
             waitingCount++;
             PoolJob ownJob = currentJob.get();
+            // If the current thread has released its slot early, its job is about to return, so that thread can take
+            // the new job.
             if (isWakingThread || ownJob != null && ownJob.slotReleased || !slots.hasAvailable(task)) {
                 return true; // A waking thread, or the next thread to finish, will take the job.
             }
@@ -172,8 +175,8 @@ final class FairPool {
     }
 
     /**
-     * Wakes a thread if waiting work could start. The watchdog calls this too, in case a thread failed or could not be
-     * started.
+     * Wakes a thread if waiting work could start. The watchdog of {@link TaskExecutor} also calls this method
+     * periodically, in case a thread failed or could not be started.
      */
     void resume() {
         synchronized (queuesByTask) {
@@ -269,20 +272,21 @@ final class FairPool {
      */
     void startBeyondLimit(Predicate<Thread> isJoining) {
         List<String> tasks;
-        Set<PoolJob> now;
-        Set<PoolJob> before;
+        Set<PoolJob> currentJobs;
+        Set<PoolJob> previousJobs;
         synchronized (queuesByTask) {
             tasks = List.copyOf(queuesByTask.keySet());
-            before = previouslyRunningJobs;
-            now = tasks.isEmpty() ? Set.of() : Set.copyOf(runningJobs);
-            previouslyRunningJobs = now;
+            previousJobs = previouslyRunningJobs;
+            currentJobs = tasks.isEmpty() ? Set.of() : Set.copyOf(runningJobs);
+            previouslyRunningJobs = currentJobs;
         }
         for (String task : tasks) {
             List<PoolJob> jobsOfTask =
-                    now.stream().filter(job -> job.task.equals(task)).toList();
-            Collection<PoolJob> blockers = jobsOfTask.isEmpty() ? now : jobsOfTask;
+                    currentJobs.stream().filter(job -> job.task.equals(task)).toList();
+            // A task without running jobs waits because the jobs of other tasks occupy the slots.
+            Collection<PoolJob> blockers = jobsOfTask.isEmpty() ? currentJobs : jobsOfTask;
             if (!blockers.isEmpty()
-                    && before.containsAll(blockers)
+                    && previousJobs.containsAll(blockers)
                     && blockers.stream().map(job -> job.thread).allMatch(t -> t != null && isJoining.test(t))) {
                 startNewest(task);
             }

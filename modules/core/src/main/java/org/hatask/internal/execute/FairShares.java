@@ -4,8 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides a limited number of slots among tasks or other named users. The capacity is twice the limit of a single task.
- * Each task may use at most half of the slots that the other tasks leave free, rounded up.
+ * Divides a limited resource, such as threads, so that one task cannot use all of it. A <em>slot</em> is one unit of
+ * the resource. A <em>task</em> is only a name here, and may also stand for another kind of consumer.
+ *
+ * <p>The capacity is twice the limit of a single task. Each task may use at most half of the slots that the other
+ * tasks leave free, rounded up.
  *
  * <p>A task that uses its whole limit therefore leaves half as many slots for a second task, a quarter for a third, and
  * so on. Tasks that keep competing converge to equal shares. Thread-safe.
@@ -66,7 +69,7 @@ public final class FairShares {
     }
 
     public synchronized void release(String task, int slots) {
-        usedByTask.computeIfPresent(task, (same, before) -> before == slots ? null : before - slots);
+        usedByTask.computeIfPresent(task, (name, usedSlots) -> usedSlots == slots ? null : usedSlots - slots);
         totalUsed -= slots;
     }
 

@@ -78,6 +78,10 @@ public final class GrowingPool extends ThreadPoolExecutor {
         }
     }
 
+    /**
+     * Doubles the number of threads if no queued callback has started since the check was scheduled and all threads
+     * wait for other threads. Otherwise returns to the usual size.
+     */
     private void check(long startedBefore) {
         try {
             boolean stalled =

@@ -3,7 +3,10 @@ package org.hatask.internal.execute;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Stores the progress and the checkpoints of an attempt of a durable task. Thread-safe. */
+/**
+ * Stores the progress and the checkpoints of an attempt of a durable task, which is a call that is kept in the task
+ * store. A checkpoint is a value from which the next attempt can resume. Thread-safe.
+ */
 public interface Journal {
 
     /** Implements {@link org.hatask.TaskContext#scheduledTime}. */

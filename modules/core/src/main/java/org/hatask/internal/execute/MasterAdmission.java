@@ -5,16 +5,17 @@ import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a {@code MASTER} task may start on this node. The node must hold the attempt's epoch, and its
- * promotion must be complete. Thread-safe.
+ * Decides whether a {@code MASTER} task may start on this node. The caller's view of the cluster may be out of date, so
+ * every attempt carries the <em>epoch</em> that the caller expects: a number that increases with every new master. This
+ * node must be the master in that epoch, and its promotion must be complete. Thread-safe.
  */
 public final class MasterAdmission {
 
     private final Mastership mastership;
 
     /**
-     * The epoch whose promotion is complete, or 0 if tasks are refused. A hand-over does not reset the value, because
-     * {@link Drains} then decides which tasks may start.
+     * The epoch of the cluster's mastership whose promotion is complete, or 0 if tasks are refused. A hand-over does
+     * not reset the value, because {@link Drains} then decides which tasks may start.
      */
     private volatile long openEpoch;
 
@@ -50,6 +51,7 @@ public final class MasterAdmission {
                     Refusal.STALE_EPOCH,
                     "node " + nodeId + " is master of " + partition + " in epoch " + heldEpoch + ", not " + epoch);
         }
+        // openEpoch covers only the cluster's master. For the partitions of groups, Mastership has this state.
         if (partition.isCluster() ? heldEpoch != openEpoch : !mastership.admitsTasks(partition)) {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Calls the method of an admitted attempt, waits for the future if the method returns one, and determines the outcome.
- * Thread-safe.
+ * Calls the task's method for an attempt that {@link TaskExecutor} has allowed to start, waits for the future if the
+ * method returns one, and determines the outcome. Thread-safe.
  */
 final class MethodCaller {
 
@@ -30,7 +30,7 @@ final class MethodCaller {
     /** Receives the outcome of each attempt whose method was called. */
     interface OutcomeListener {
 
-        void finished(RunningAttempt entry, Outcome outcome, long tookNanos);
+        void finished(RunningAttempt runningAttempt, Outcome outcome, long tookNanos);
     }
 
     private final Supplier<Node> self;
@@ -62,38 +62,41 @@ final class MethodCaller {
     }
 
     /** Calls the method on the current thread, which {@link ThreadState#prepare} has prepared. */
-    void run(RunningAttempt entry, long startNanos, Callable<@Nullable Object> body) {
+    void run(RunningAttempt runningAttempt, long startNanos, Callable<@Nullable Object> body) {
         MethodResult returned;
         try {
-            returned = call(entry, body);
+            returned = call(runningAttempt, body);
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
-            returned = new MethodResult(RunObserver.NONE, null, e, entry.stopReason());
+            returned = new MethodResult(RunObserver.NONE, null, e, runningAttempt.stopReason());
         } finally {
-            entry.detachThread();
+            runningAttempt.detachThread();
             threadState.clear();
         }
         if (returned.error() == null
-                && entry.details().task().async()
+                && runningAttempt.details().task().async()
                 && returned.result() instanceof CompletableFuture<?> future) {
-            finishWhenComplete(entry, startNanos, future, returned);
+            finishWhenComplete(runningAttempt, startNanos, future, returned);
         } else {
-            finish(entry, startNanos, returned);
+            finish(runningAttempt, startNanos, returned);
         }
     }
 
     /** Drops a late result. A remote caller has given up at the deadline, and a local caller must see the same. */
-    private static Outcome dropIfLate(RunningAttempt entry, Outcome original, long now) {
-        return !(original instanceof Outcome.Succeeded) || entry.isDurable() || !entry.isOverdue(now)
+    private static Outcome dropIfLate(RunningAttempt runningAttempt, Outcome original, long now) {
+        return !(original instanceof Outcome.Succeeded) || runningAttempt.isDurable() || !runningAttempt.isOverdue(now)
                 ? original
                 : new Outcome.Unknown(
                         "the method returned after its timeout of "
-                                + entry.details().task().timeoutText(),
+                                + runningAttempt.details().task().timeoutText(),
                         true);
     }
 
     /**
-     * The observer of a method, its result or exception, and why the attempt was stopped before the method finished.
+     * The way in which the task's method ended.
+     *
+     * @param observed the observer to notify of the outcome
+     * @param stop why the attempt was stopped before the method finished; null if it was not stopped
      */
     private record MethodResult(
             RunObserver observed,
@@ -104,9 +107,9 @@ final class MethodCaller {
     /**
      * Calls the method. Scopes that observers open on the thread, such as a trace, are closed when the method returns.
      */
-    private MethodResult call(RunningAttempt entry, Callable<@Nullable Object> body) {
-        Attempt attempt = entry.details();
-        RunObserver observed = observer.runStarted(attempt, origin(entry));
+    private MethodResult call(RunningAttempt runningAttempt, Callable<@Nullable Object> body) {
+        Attempt attempt = runningAttempt.details();
+        RunObserver observed = observer.runStarted(attempt, origin(runningAttempt));
         Object result = null;
         Throwable error = null;
         try {
@@ -114,17 +117,20 @@ final class MethodCaller {
                 callerContext.restore(attempt.callerContext());
             }
             putLogContext(attempt);
-            result = TaskContext.callWith(entry, body);
+            result = TaskContext.callWith(runningAttempt, body);
         } catch (Throwable e) {
             error = e;
         }
-        StopCause stop = entry.stopReasonAtFinish(error != null);
+        StopCause stop = runningAttempt.stopReasonAtFinish(error != null);
         HeapGuard.awaitAvailable(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
         return new MethodResult(observed, result, error, stop);
     }
 
-    /** Puts the identifiers of the attempt into the task's log lines. {@link ThreadState#clear} removes them after the attempt. */
+    /**
+     * Puts the identifiers of the attempt into the task's log lines. {@link ThreadState#clear} removes them after the
+     * attempt.
+     */
     private static void putLogContext(Attempt attempt) {
         MDC.put("ha.task.name", attempt.task().name());
         MDC.put("ha.task.id", attempt.taskId());
@@ -134,16 +140,16 @@ final class MethodCaller {
         }
     }
 
-    private void finish(RunningAttempt entry, long startNanos, MethodResult returned) {
-        Outcome original = outcome(entry, returned.stop(), returned.result(), returned.error());
+    private void finish(RunningAttempt runningAttempt, long startNanos, MethodResult returned) {
+        Outcome original = outcome(runningAttempt, returned.stop(), returned.result(), returned.error());
         long now = nanoTime.getAsLong();
         long took = now - startNanos;
-        Outcome outcome = dropIfLate(entry, original, now);
-        if (outcome instanceof Outcome.Failed failed && origin(entry) == AttemptOrigin.REMOTE) {
-            logFailure(entry.details(), failed);
+        Outcome outcome = dropIfLate(runningAttempt, original, now);
+        if (outcome instanceof Outcome.Failed failed && origin(runningAttempt) == AttemptOrigin.REMOTE) {
+            logFailure(runningAttempt.details(), failed);
         }
         returned.observed().finished(outcome, took);
-        listener.finished(entry, outcome, took);
+        listener.finished(runningAttempt, outcome, took);
     }
 
     /** Logs only at INFO, because the caller on the other node handles the failure. */
@@ -157,50 +163,56 @@ final class MethodCaller {
                 trace.length == 0 ? "an unknown location" : trace[0]);
     }
 
-    private AttemptOrigin origin(RunningAttempt entry) {
-        if (entry.isDurable()) {
+    private AttemptOrigin origin(RunningAttempt runningAttempt) {
+        if (runningAttempt.isDurable()) {
             return AttemptOrigin.DURABLE;
         }
-        return entry.details().callerNode().equals(self.get().id()) ? AttemptOrigin.LOCAL : AttemptOrigin.REMOTE;
+        return runningAttempt.details().callerNode().equals(self.get().id())
+                ? AttemptOrigin.LOCAL
+                : AttemptOrigin.REMOTE;
     }
 
     /** Finishes the attempt when the returned future completes. Stopping the attempt cancels the future. */
     private void finishWhenComplete(
-            RunningAttempt entry, long startNanos, CompletableFuture<?> future, MethodResult returned) {
+            RunningAttempt runningAttempt, long startNanos, CompletableFuture<?> future, MethodResult returned) {
+        // If the future had already succeeded when the method returned, a later stop must not replace its result.
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
-        entry.onStop(() -> cancellations.execute(() -> cancel(entry, future)));
+        runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
         future.whenComplete((value, error) -> {
             try {
-                StopCause stop = doneOnReturn ? returned.stop() : entry.stopReasonAtFinish(error != null);
+                StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopReasonAtFinish(error != null);
                 Throwable cause =
                         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-                finish(entry, startNanos, new MethodResult(returned.observed(), value, cause, stop));
+                finish(runningAttempt, startNanos, new MethodResult(returned.observed(), value, cause, stop));
             } catch (RuntimeException | Error e) {
-                entry.recordEngineError(e);
+                runningAttempt.recordEngineError(e);
             }
         });
     }
 
-    /** Runs the application's callbacks on the future, which may block. */
-    private static void cancel(RunningAttempt entry, CompletableFuture<?> future) {
+    /** Cancels the future. This may block, because it runs the application's callbacks on the future. */
+    private static void cancel(RunningAttempt runningAttempt, CompletableFuture<?> future) {
         try {
             future.cancel(true);
         } catch (RuntimeException e) {
             log.warn(
                     "The future of task {} could not be cancelled."
                             + " The task may keep running. Check the cancel method of the returned future",
-                    entry.details(),
+                    runningAttempt.details(),
                     e);
         }
     }
 
     /**
-     * A stopped attempt has no outcome of its own: a method that returns after an interrupt may have left its work
-     * unfinished.
+     * Determines the outcome. The result of a stopped attempt is ignored, because a method that returns after an
+     * interrupt may have left its work unfinished.
      */
     private Outcome outcome(
-            RunningAttempt entry, @Nullable StopCause stop, @Nullable Object result, @Nullable Throwable error) {
-        Attempt attempt = entry.details();
+            RunningAttempt runningAttempt,
+            @Nullable StopCause stop,
+            @Nullable Object result,
+            @Nullable Throwable error) {
+        Attempt attempt = runningAttempt.details();
         // A task that fills the heap can make the lease expire. Its OutOfMemoryError must count as a failure, not as an
         // interruption. Otherwise the task would run again on one node after another, for ever.
         if (stop == null || error instanceof OutOfMemoryError) {
@@ -227,7 +239,7 @@ final class MethodCaller {
                                 + ", because the calling node had left the cluster",
                         false);
             case CALLER_GAVE_UP -> new Outcome.Cancelled();
-            case DEADLOCKED -> Outcome.Failed.of(new HaException(entry.deadlock(), error));
+            case DEADLOCKED -> Outcome.Failed.of(new HaException(runningAttempt.deadlock(), error));
         };
     }
 }

@@ -5,11 +5,12 @@ import org.hatask.TaskContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the depth of calls: 0 for a call from outside any task, 1 for a call that such a task makes, and so on.
+ * Prevents thread pool deadlocks when tasks call other tasks. In a single pool, waiting parents could occupy all
+ * threads while their calls stay queued. This class therefore tracks the <em>depth</em> of calls: 0 for a call from
+ * outside any task, 1 for a call that such a task makes, and so on.
  *
  * <p>Each depth has its own thread pool. An attempt therefore queues only behind attempts of its own depth, and those
- * wait only for deeper attempts. So no cycle of
- * waiting attempts can form, on one node or across nodes.
+ * wait only for deeper attempts. So no cycle of waiting attempts can form, on one node or across nodes.
  */
 public final class Nesting {
 

@@ -11,7 +11,7 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
 
-/** The way in which an attempt ended. All decisions about retries are based on the outcome. */
+/** The way in which an {@link Attempt} ended. All decisions about retries are based on the outcome. */
 public sealed interface Outcome {
 
     /** The types of outcome, without their data. */
@@ -79,23 +79,30 @@ public sealed interface Outcome {
             return causes().anyMatch(type::isInstance);
         }
 
-        /** Returns whether the task failed because the engine interrupted one of its direct calls, on any node. */
+        /**
+         * Returns whether the task failed because it called another task, which a shutdown or the end of a mastership
+         * interrupted on any node.
+         */
         public boolean isInterruptedCall() {
             return hasUnknownCall(InterruptedException.class);
         }
 
-        /** Returns whether the task failed because one of its direct calls lost its node. */
+        /** Returns whether the task failed because it called another task, whose node or connection was lost. */
         public boolean isLostCall() {
             return hasUnknownCall(ConnectException.class);
         }
 
+        /**
+         * Looks for a {@link TaskOutcomeUnknownException} with a suppressed exception of this type. The calling side
+         * adds that exception as a mark of why the outcome is unknown.
+         */
         private boolean hasUnknownCall(Class<? extends Throwable> mark) {
             return causes().filter(TaskOutcomeUnknownException.class::isInstance)
                     .flatMap(unknown -> Stream.of(unknown.getSuppressed()))
                     .anyMatch(mark::isInstance);
         }
 
-        /** The limit ends a cycle of causes. */
+        /** Returns the exception and its causes. The number is limited, because causes may form a cycle. */
         private Stream<Throwable> causes() {
             return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(20);
         }
@@ -163,7 +170,7 @@ public sealed interface Outcome {
      */
     record Unknown(String reason, Cause cause, long callId) implements Outcome {
 
-        /** The order is part of the wire protocol. */
+        /** Why an outcome is unknown. The order of the constants is part of the wire protocol. */
         public enum Cause {
             /** The node or the connection failed. */
             LOST,

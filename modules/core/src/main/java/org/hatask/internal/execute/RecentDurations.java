@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/** A ring buffer of the most recent durations. Thread-safe and lock-free. */
+/** Keeps the most recent durations of a task in a ring buffer, to compute percentiles. Thread-safe and lock-free. */
 public final class RecentDurations {
 
     private final AtomicLongArray lastNanos;

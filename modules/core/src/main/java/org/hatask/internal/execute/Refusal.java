@@ -8,9 +8,12 @@ public enum Refusal {
     DRAINING,
     /** The node is not the master, or its lease is not valid at the moment. */
     NOT_MASTER,
-    /** The node is the master, but in another epoch. */
+    /** The node is the master, but not in the epoch (the numbered term of a master) that the caller expected. */
     STALE_EPOCH,
-    /** The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node cannot accept links. */
+    /**
+     * The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node cannot accept connections from other
+     * nodes.
+     */
     NOT_ACCEPTING,
     /** The node has no task with this name and signature. */
     UNKNOWN_TASK,
@@ -23,7 +26,7 @@ public enum Refusal {
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 
-    /** Returns whether the same incarnation would refuse the same call again. */
+    /** Returns whether the node would refuse the same call again until the node restarts. */
     public boolean isPermanent() {
         return this == NOT_ACCEPTING || this == UNKNOWN_TASK || this == BAD_ARGUMENTS;
     }

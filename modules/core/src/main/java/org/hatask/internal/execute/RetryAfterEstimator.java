@@ -3,10 +3,11 @@ package org.hatask.internal.execute;
 import java.time.Duration;
 
 /**
- * Estimates how long a refused caller should wait: the time to process about half of the queue at the recent
- * throughput. Throughput is measured only while all threads are busy, because idle time would distort the value.
+ * Estimates how long a caller should wait after this node has refused its call because the task's queue is full: the
+ * time to process about half of the queue at the recent throughput. Throughput is measured only while all threads are
+ * busy, because idle time would distort the value.
  *
- * <p>Only the watchdog thread calls {@link #sample}. Any thread may call {@link #estimate}.
+ * <p>Only the watchdog thread of {@link TaskExecutor} calls {@link #sample}. Any thread may call {@link #estimate}.
  */
 final class RetryAfterEstimator {
 
@@ -17,6 +18,8 @@ final class RetryAfterEstimator {
     /** The number of completed attempts at one point in time. */
     private record ThroughputSample(long nanos, long completed) {}
 
+    // The throughput is measured from windowStart until now. nextWindowStart replaces that sample once it is
+    // WINDOW_NANOS old, so that the measurement does not restart from nothing.
     private volatile ThroughputSample windowStart;
     private ThroughputSample nextWindowStart;
 

@@ -17,10 +17,12 @@ import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An attempt that is queued or running on this node. Also serves as the {@link TaskContext} of the task's method.
+ * The mutable state of an {@link Attempt} that is queued or running on this node. Also serves as the {@link
+ * TaskContext} of the task's method. To <em>stop</em> an attempt means to record a {@link StopCause} and to interrupt
+ * its thread; the method may ignore the interrupt and keep running.
  *
- * <p>The synchronized methods guard the thread and the stop cause. An interrupt therefore reaches the thread only during this
- * attempt, and never during the thread's next job.
+ * <p>The synchronized methods guard the thread and the stop cause. An interrupt therefore reaches the thread only
+ * during this attempt, and never during the thread's next job.
  */
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
@@ -28,7 +30,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     enum StopCause {
         TIMED_OUT,
         MASTERSHIP_LOST,
+        /** The caller has cancelled the call or no longer waits. */
         CALLER_GAVE_UP,
+        /** The calling node has left the cluster. */
         CALLER_GONE,
         DEADLOCKED,
         SHUTDOWN
@@ -45,7 +49,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private @Nullable Thread thread;
     private @Nullable StopCause stopCause;
     private long stoppedNanos;
-    private boolean interrupted;
+    private boolean interruptSent;
     private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
@@ -182,7 +186,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return lockCycle;
     }
 
-    /** Records an error of the engine's own code, without allocating memory. The watchdog then finishes the attempt. */
+    /**
+     * Records an error of HA Task's own code. Allocates no memory, because the heap may be full. The watchdog of {@link
+     * TaskExecutor} then finishes the attempt.
+     */
     void recordEngineError(Throwable error) {
         engineError = error;
     }
@@ -225,11 +232,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return true;
     }
 
-    /** Unbinds the current thread, and clears the interrupt flag if {@link #stopCause} has set the flag. */
+    /** Unbinds the current thread, and clears the interrupt flag if {@link #stop} has set the flag. */
     synchronized void detachThread() {
         thread = null;
-        if (interrupted) {
-            interrupted = false;
+        if (interruptSent) {
+            interruptSent = false;
             Thread.interrupted();
         }
     }
@@ -245,7 +252,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             stoppedNanos = nanoTime.getAsLong();
             action = onStop;
             if (thread != null) {
-                interrupted = true;
+                interruptSent = true;
                 thread.interrupt();
             }
         }
@@ -279,8 +286,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /**
      * Returns the stop cause that replaces the method's own outcome, or null if there is none. Must be called as soon
-     * as the method has finished. A method may detect the loss of the mastership before the interrupt arrives, by a
-     * failed check or by any exception.
+     * as the method has finished. A method may detect the loss of the mastership before the interrupt arrives. So the
+     * cause is also {@code MASTERSHIP_LOST} if {@link #checkMaster} has failed, or if the method threw any exception
+     * and the mastership has ended.
      */
     @Nullable
     StopCause stopReasonAtFinish(boolean threw) {

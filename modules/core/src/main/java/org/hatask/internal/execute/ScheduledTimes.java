@@ -12,8 +12,9 @@ import org.hatask.Timing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the planned time of runs that Spring's scheduler fires because the schedule is not stored. The time is
- * appended to the id of the run, as for stored schedules, and so reaches every attempt on every node.
+ * Computes the value of {@code TaskContext.scheduledTime()} for a {@code @Scheduled} task whose schedule is not in the
+ * task store. Spring's scheduler starts such a run, but does not pass the scheduled time. The time is appended to the
+ * id of the call, as for stored schedules, and so reaches every attempt on every node.
  */
 public final class ScheduledTimes {
 
@@ -26,7 +27,10 @@ public final class ScheduledTimes {
 
     private ScheduledTimes() {}
 
-    /** Returns the last time of the cron expressions, or the current time if there is any other timing. */
+    /**
+     * Returns the scheduled time of a run that starts now: the latest time that a cron expression has matched, or the
+     * current time if the task has a fixed rate or delay.
+     */
     public static Instant scheduledTime(List<Timing> timings, ZonedDateTime now) {
         Instant current = now.toInstant().truncatedTo(ChronoUnit.MILLIS);
         return timings.stream()
@@ -38,6 +42,10 @@ public final class ScheduledTimes {
                 .orElse(current);
     }
 
+    /**
+     * Returns the latest matching time up to now, or {@link Instant#MIN} if none is found. A cron expression can only
+     * be evaluated forwards, so the search starts further and further back.
+     */
     private static Instant last(CronTimes cron, ZonedDateTime now) {
         Instant last = Instant.MIN;
         for (long secondsBack = 1;
@@ -51,7 +59,7 @@ public final class ScheduledTimes {
         return last;
     }
 
-    /** Appends the time to the id, if there is one. */
+    /** Appends the time to the id. Returns the id unchanged if the time is null. */
     public static String append(String id, @Nullable Instant time) {
         return time == null ? id : id + SEPARATOR + time;
     }

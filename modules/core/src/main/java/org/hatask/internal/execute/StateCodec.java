@@ -25,12 +25,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serializes values by their fields, with {@link StateFormat}. Thread-safe. */
+/**
+ * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
+ * {@link StateFormat} writes the <em>state</em> of an object, which is the values of its fields, as JSON. Thread-safe.
+ */
 public final class StateCodec implements ArgumentCodec {
 
     private static final Logger log = LoggerFactory.getLogger(StateCodec.class);
 
-    /** The bytes of a message that are reserved for names, the signature and authentication. */
+    /** The bytes of a message that are reserved for names, the task's method signature and authentication. */
     private static final int ENVELOPE_BYTES = 16 * 1024;
 
     /** The maximum length of the exception message that is sent in addition to the serialized exception. */
@@ -54,7 +57,7 @@ public final class StateCodec implements ArgumentCodec {
     /**
      * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the size of values
      * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
-     *     the signature does not declare them
+     *     the task's method does not declare them
      * @param isBean recognizes Spring beans, which are omitted from exceptions
      */
     public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
@@ -198,9 +201,9 @@ public final class StateCodec implements ArgumentCodec {
     @Override
     public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
         try {
-            StateFormat.Values form =
+            StateFormat.Values checkpointFormat =
                     format.values(Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task));
-            return type.cast(form.read(json, null)[0]);
+            return type.cast(checkpointFormat.read(json, null)[0]);
         } catch (ValueCodecException | ClassCastException e) {
             throw new CodecException(
                     "The checkpoint of task " + task + " cannot be deserialized as " + type.getName() + ": "

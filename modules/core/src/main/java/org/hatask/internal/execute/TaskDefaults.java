@@ -5,7 +5,8 @@ import java.time.Duration;
 /**
  * The settings for tasks that declare no values of their own.
  *
- * @param timeout the maximum duration of one attempt of a direct call ({@code ha.dispatch.timeout})
+ * @param timeout the maximum duration of one attempt of a call that is not stored as a durable task ({@code
+ *     ha.dispatch.timeout})
  * @param slowAfter the duration after which an attempt counts as slow ({@code ha.failure-detection.slow-after})
  */
 public record TaskDefaults(Duration timeout, Duration slowAfter) {}

@@ -17,7 +17,11 @@ import org.hatask.internal.text.Durations;
 import reactor.core.publisher.Mono;
 
 /**
- * The resolved settings of a task on this node.
+ * The settings of a task on this node: its {@code @HaTask} annotation, with the configuration and the defaults applied.
+ *
+ * <p>A <em>durable task</em> is a call that is stored before execution; any other call is <em>direct</em>. A
+ * <em>run</em> is, in this class, a durable task or an execution that a schedule starts. Runs have their own time
+ * limits; see {@link #asRun()}.
  *
  * @param name the name of the task in the cluster
  * @param formerNames the names in earlier versions of the application
@@ -26,7 +30,8 @@ import reactor.core.publisher.Mono;
  * @param role which nodes may execute the task
  * @param group the group whose master executes a {@code MASTER} task; empty for the master of the cluster
  * @param retry the retry settings
- * @param onNodeLoss whether the task runs again after the loss of its node or an interruption by the engine
+ * @param onNodeLoss whether the task runs again after the loss of its node or an interruption by a shutdown or a
+ *     demotion
  * @param timeout the maximum duration of one attempt; applies to direct calls, except in the result of {@link #asRun()}
  * @param slowAfter the duration after which an attempt counts as slow
  * @param runLimits the limits of a durable task or a scheduled run
@@ -138,16 +143,16 @@ public record TaskDefinition(
     }
 
     /**
-     * Returns the first of its names that the node has, or the current name if there is none or the node does not list
-     * its tasks.
+     * Returns the name under which a node of another application version declares this task: the first of {@link
+     * #names()} that the node has, or the current name if there is none or the node does not list its tasks.
      */
     public String nameOn(Node node) {
         return formerNames.isEmpty() ? name : mostCommonName(List.of(node));
     }
 
     /**
-     * Returns the first of its names that most of these nodes have. During a rollout, that is the name that the old
-     * nodes use.
+     * Returns the one of {@link #names()} that most of these nodes have, and the earliest on a tie. During a rollout,
+     * that is the name that the old nodes use.
      */
     public String mostCommonName(List<Node> nodes) {
         String best = name;
@@ -165,7 +170,10 @@ public record TaskDefinition(
                 .count();
     }
 
-    /** Returns the {@link Placements#placement} of this task. */
+    /**
+     * Returns a text that states which master executes this task, and on which all nodes must agree; see {@link
+     * Placements#placement}.
+     */
     public String placement() {
         return role != Role.MASTER
                 ? Placements.NO_MASTER

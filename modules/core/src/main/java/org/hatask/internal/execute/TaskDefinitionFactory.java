@@ -287,8 +287,8 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * An {@code @Async} proxy would move the execution to a thread without the invoker's marker, which would dispatch
-         * the call again.
+         * Rejects {@code @Async}. {@link TaskInvoker} marks its thread, so that the interceptor runs the method instead
+         * of dispatching the call. On the unmarked thread of {@code @Async}, the call would be dispatched again.
          */
         private void checkNotAsync() {
             if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
@@ -300,8 +300,8 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * A stream would have to stay open between two nodes. A scheduled {@code Mono} is rejected because Spring
-         * subscribes to the {@code Mono} itself.
+         * Rejects a stream such as a {@code Flux}, which would have to stay open between two nodes. A scheduled {@code
+         * Mono} is rejected because Spring subscribes to the {@code Mono} itself.
          */
         private void checkReactive() {
             Class<?> result = method.getReturnType();
@@ -318,8 +318,9 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * Returns the timings for a stored schedule. Returns none if the method fires only once or more than once per
-         * second; Spring's scheduler on the master then fires the task.
+         * Returns the timings for a stored schedule, which the cluster keeps in the task store to run each scheduled
+         * time once. Returns none if the method fires only once or more than once per second; Spring's scheduler on the
+         * master then fires the task.
          */
         private List<Timing> timings() {
             List<Timing> timings = new ArrayList<>();
@@ -328,11 +329,11 @@ public final class TaskDefinitionFactory {
                 Duration rate = resolveDuration(schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
                 Duration delay =
                         resolveDuration(schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
-                Duration pause = rate != null ? rate : delay;
-                if (cron.isBlank() && (pause == null || pause.compareTo(Timing.SHORTEST) < 0)) {
+                Duration interval = rate != null ? rate : delay;
+                if (cron.isBlank() && (interval == null || interval.compareTo(Timing.SHORTEST) < 0)) {
                     return List.of();
                 }
-                if (pause != null) {
+                if (interval != null) {
                     timings.add(new Timing(null, null, rate, rate != null ? null : delay));
                 } else if (!cron.equals(Scheduled.CRON_DISABLED)) {
                     timings.add(cron(cron, placeholders.apply(schedule.zone())));
@@ -362,7 +363,9 @@ public final class TaskDefinitionFactory {
                     .orElse(Duration.ZERO);
         }
 
-        /** Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set. */
+        /**
+         * Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set.
+         */
         private @Nullable Duration resolveDuration(String text, long number, TimeUnit unit) {
             String declared = placeholders.apply(text);
             if (declared.isBlank()) {
@@ -388,6 +391,7 @@ public final class TaskDefinitionFactory {
                         "has an empty former name.",
                         "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
             }
+            // An annotation on a type gives only the prefix of the task names, as with the current name.
             String suffix = configured != null || onMethod ? "" : "." + method.getName();
             return declared.stream().map(former -> former + suffix).toList();
         }
@@ -418,7 +422,8 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * Returns the task's group, or an empty string for the master of the cluster. An empty group in the configuration
+         * Returns the task's group, which is a separate mastership whose keys may be divided into partitions with one
+         * master each. Returns an empty string for the master of the cluster. An empty group in the configuration
          * overrides the annotation.
          */
         private String group(Role role) {
@@ -444,6 +449,7 @@ public final class TaskDefinitionFactory {
                         "has the invalid group name '" + group + "'.",
                         "Use up to 50 letters, digits, dots, hyphens and underscores.");
             }
+            // This topology has no groups, so the cluster's master executes the task.
             if (partitions == null) {
                 return "";
             }
@@ -470,8 +476,8 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * The caller of a durable task cannot block for a value, because the task may finish long after the caller has
-         * stopped.
+         * Returns the delivery, and rejects a durable task that returns a plain value. Its caller cannot block for the
+         * value, because the task may finish long after the caller has stopped.
          */
         private Delivery delivery() {
             Delivery delivery = or(override.delivery(), annotation.delivery());
@@ -486,7 +492,8 @@ public final class TaskDefinitionFactory {
         }
 
         /**
-         * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter does.
+         * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter
+         * does.
          */
         private int partitionKey(String group) {
             return partitions != null && partitions.getOrDefault(group, 1) > 1
@@ -502,6 +509,7 @@ public final class TaskDefinitionFactory {
                 checkNotBalanced(declared, keyParameter);
                 return new BalanceSettings(balance, keyParameter);
             }
+            // A MASTER task has only one candidate node, so it needs no key if the strategy is merely the default.
             if (balance == Balance.CONSISTENT_HASH
                     && keyParameter == BalanceSettings.NO_KEY
                     && (role != Role.MASTER || declared == balance)) {

@@ -29,14 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs local, remote and durable attempts, all in the same way and never on the caller's thread. They differ only in
- * the limit that applies; see {@link TaskThreads}. This class admits attempts (decides whether they may start),
- * tracks them and stops them. {@link MethodCaller}
- * calls their methods.
+ * Executes tasks on this node. An {@link Attempt} is <em>local</em> if this node has made the call, <em>remote</em> if
+ * another node has, and <em>durable</em> if it comes from the task store. All run in the same way and never on the
+ * caller's thread. They differ only in the thread limit that applies; see {@link TaskThreads}. This class admits
+ * attempts (decides whether they may start), tracks them and stops them. {@link MethodCaller} calls their methods.
  *
- * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A drain or a demotion
- * first changes the state that admission checks, and then scans the running attempts. So every attempt is either
- * refused or found by the scan. A watchdog thread stops overdue attempts, twenty times per second.
+ * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A {@link
+ * Drain} or the end of a mastership first changes the state that admission checks, and then scans the running attempts.
+ * So every attempt is either refused or found by the scan. A watchdog thread stops overdue attempts, twenty times per
+ * second.
  */
 public final class TaskExecutor implements AutoCloseable {
 
@@ -53,8 +54,8 @@ public final class TaskExecutor implements AutoCloseable {
     private final ExecutorSettings settings;
     private final TaskThreads threads;
     private final ThreadState threadState;
-    private final MethodCaller methods;
-    private final DeadlockDetector deadlocks;
+    private final MethodCaller methodCaller;
+    private final DeadlockDetector deadlockDetector;
     private final Thread watchdog;
     private final Drains drains;
     private final CallerContext callerContext;
@@ -63,8 +64,8 @@ public final class TaskExecutor implements AutoCloseable {
 
     /**
      * Counts the attempts of other nodes from admission to finish, including futures that hold no thread. Nested
-     * attempts are not counted, because their parents might occupy all slots and wait for them. Their number is limited
-     * by the link, which is the connection to the calling node.
+     * attempts (calls that a task makes) are not counted, because their parents might occupy all slots and wait for
+     * them. Their number is limited by the link, which is the connection to the calling node.
      */
     private final FairShares remoteAttemptSlots;
 
@@ -108,13 +109,13 @@ public final class TaskExecutor implements AutoCloseable {
         this.self = self;
         this.invoker = invoker;
         this.threadState = new ThreadState(invoker.classLoader(), callerContext);
-        this.methods = new MethodCaller(self, nanoTime, observer, callerContext, threadState, this::finish);
+        this.methodCaller = new MethodCaller(self, nanoTime, observer, callerContext, threadState, this::finish);
         this.nanoTime = nanoTime;
         this.settings = settings;
         this.remoteAttemptSlots =
                 new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
-        this.deadlocks = new DeadlockDetector(settings.virtualThreads());
+        this.deadlockDetector = new DeadlockDetector(settings.virtualThreads());
         this.drains = new Drains(runningAttempts, durations::get, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
@@ -132,27 +133,27 @@ public final class TaskExecutor implements AutoCloseable {
      * @param journal stores the progress and checkpoints; null if the task is not durable
      */
     public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
-        RunningAttempt entry = register(attempt, arguments, journal);
-        if (entry.outcome().isDone()) {
-            return entry.outcome();
+        RunningAttempt runningAttempt = register(attempt, arguments, journal);
+        if (runningAttempt.outcome().isDone()) {
+            return runningAttempt.outcome();
         }
-        String task = entry.taskName();
+        String task = runningAttempt.taskName();
         TaskThroughput throughput = throughput(task);
-        boolean counted = journal == null && attempt.depth() == 0;
-        if (counted && !remoteAttemptSlots.tryAcquire(task)) {
-            finishWithoutRunning(entry, busyRefusal(entry));
-            return entry.outcome();
+        boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
+        if (usesRemoteSlot && !remoteAttemptSlots.tryAcquire(task)) {
+            finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
+            return runningAttempt.outcome();
         }
-        CompletableFuture<Outcome> releasedOutcome = entry.outcome().whenComplete((done, error) -> {
-            if (counted) {
-                if (entry.hasStarted()) {
+        CompletableFuture<Outcome> releasedOutcome = runningAttempt.outcome().whenComplete((done, error) -> {
+            if (usesRemoteSlot) {
+                if (runningAttempt.hasStarted()) {
                     throughput.completed().increment();
                 }
                 remoteAttemptSlots.release(task);
             }
         });
         TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
-        start(entry, threads.pool(source, attempt.depth()), (decodedArguments, call) -> call);
+        start(runningAttempt, threads.pool(source, attempt.depth()), (decodedArguments, call) -> call);
         // A copy, because cancelling the stage itself would skip its action.
         return releasedOutcome.copy();
     }
@@ -168,61 +169,68 @@ public final class TaskExecutor implements AutoCloseable {
      *     with its caller
      */
     public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments, Decorator decorator) {
-        RunningAttempt entry = register(attempt, arguments, null);
-        if (entry.outcome().isDone()) {
-            return entry.outcome();
+        RunningAttempt runningAttempt = register(attempt, arguments, null);
+        if (runningAttempt.outcome().isDone()) {
+            return runningAttempt.outcome();
         }
-        AtomicInteger abandoned = throughput(entry.taskName()).abandoned();
+        AtomicInteger abandoned = throughput(runningAttempt.taskName()).abandoned();
         boolean blocking = !attempt.task().async();
         if (blocking) {
-            entry.blockCurrentThread();
+            runningAttempt.blockCurrentThread();
         }
-        CompletableFuture<Outcome> result = entry.outcome().copy();
-        entry.lockCycle().thenRun(() -> result.completeExceptionally(new HaException(entry.deadlock())));
+        CompletableFuture<Outcome> result = runningAttempt.outcome().copy();
+        runningAttempt
+                .lockCycle()
+                .thenRun(() -> result.completeExceptionally(new HaException(runningAttempt.deadlock())));
+        // If the result completes before the attempt, the caller has stopped waiting.
         result.whenComplete((outcome, error) -> {
-            if (!entry.outcome().isDone()) {
+            if (!runningAttempt.outcome().isDone()) {
                 abandoned.incrementAndGet();
-                entry.outcome().thenRun(abandoned::decrementAndGet);
-                stopIfOverdue(entry, nanoTime.getAsLong());
-                entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
+                runningAttempt.outcome().thenRun(abandoned::decrementAndGet);
+                stopIfOverdue(runningAttempt, nanoTime.getAsLong());
+                runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         });
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
-        boolean atOnce =
+        boolean startsAtOnce =
                 blocking && attempt.depth() <= TaskThreads.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
-        start(entry, atOnce ? null : threads.pool(TaskThreads.PoolKind.LOCAL, attempt.depth()), decorator);
+        start(
+                runningAttempt,
+                startsAtOnce ? null : threads.pool(TaskThreads.PoolKind.LOCAL, attempt.depth()),
+                decorator);
         return result;
     }
 
     /**
-     * Registers a direct call that the current thread makes, to any node, for the detection of deadlocks.
+     * Registers a call that the current thread makes to any node, other than of a durable task, for the detection of
+     * deadlocks.
      *
      * @return the action to run when the call has finished
      */
     public Runnable registerCall() {
-        return deadlocks.register(threadState.transactionResources());
+        return deadlockDetector.register(threadState.transactionResources());
     }
 
     /** @param pool null to start the attempt at once */
-    private void start(RunningAttempt entry, @Nullable FairPool pool, Decorator decorator) {
-        String task = entry.taskName();
-        Runnable body = () -> execute(entry, decorator);
+    private void start(RunningAttempt runningAttempt, @Nullable FairPool pool, Decorator decorator) {
+        String task = runningAttempt.taskName();
+        Runnable body = () -> execute(runningAttempt, decorator);
         // A queued attempt that is stopped will never start, so its outcome can be published immediately.
-        entry.onStop(() -> {
-            if (!entry.hasStarted()) {
+        runningAttempt.onStop(() -> {
+            if (!runningAttempt.hasStarted()) {
                 if (pool != null) {
                     pool.remove(task, body);
                 }
-                finishWithoutRunning(entry, notStarted(entry));
+                finishWithoutRunning(runningAttempt, notStarted(runningAttempt));
             }
         });
         boolean accepted = true;
         try {
             if (pool == null) {
                 threads.start(body);
-            } else if (entry.isDurable()) {
+            } else if (runningAttempt.isDurable()) {
                 // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
-                entry.releaseSlotWith(() -> pool.releaseSlotEarly(body));
+                runningAttempt.releaseSlotWith(() -> pool.releaseSlotEarly(body));
                 accepted = pool.executeNow(task, body);
             } else {
                 pool.execute(task, body);
@@ -231,7 +239,7 @@ public final class TaskExecutor implements AutoCloseable {
             accepted = false;
         }
         if (!accepted) {
-            finishWithoutRunning(entry, busyRefusal(entry));
+            finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
         }
     }
 
@@ -245,16 +253,16 @@ public final class TaskExecutor implements AutoCloseable {
                                 new LongAdder(), new RetryAfterEstimator(nanoTime.getAsLong()), new AtomicInteger()));
     }
 
-    private Outcome.Refused busyRefusal(RunningAttempt entry) {
+    private Outcome.Refused busyRefusal(RunningAttempt runningAttempt) {
         int threads = settings.threads();
-        int acceptedCalls = remoteAttemptSlots.used(entry.taskName());
+        int acceptedCalls = remoteAttemptSlots.used(runningAttempt.taskName());
         int waiting = Math.max(0, acceptedCalls - threads);
         String message = "node " + self.get().id() + " is busy with " + Math.min(acceptedCalls, threads)
                 + " running and " + waiting + " queued calls of this task";
         if (drains.isShuttingDown()) {
             return new Outcome.Refused(Refusal.DRAINING, message);
         }
-        TaskThroughput throughput = throughput(entry.taskName());
+        TaskThroughput throughput = throughput(runningAttempt.taskName());
         long completed = throughput.completed().sum();
         return new Outcome.Refused(
                 Refusal.BUSY, message, throughput.retryAfter().estimate(nanoTime.getAsLong(), completed, waiting));
@@ -263,70 +271,77 @@ public final class TaskExecutor implements AutoCloseable {
     /** Registers the attempt. If this node refuses the attempt, the outcome is already complete on return. */
     private RunningAttempt register(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
-        RunningAttempt entry = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
-        runningAttempts.add(entry);
-        Outcome.Refused refused = admit(entry, entry.isDurable(), now);
+        RunningAttempt runningAttempt = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
+        runningAttempts.add(runningAttempt);
+        Outcome.Refused refused = admit(runningAttempt, runningAttempt.isDurable(), now);
         if (refused != null) {
-            finishWithoutRunning(entry, refused);
+            finishWithoutRunning(runningAttempt, refused);
         }
-        return entry;
+        return runningAttempt;
     }
 
-    private void finishWithoutRunning(RunningAttempt entry, Outcome outcome) {
-        entry.detachThread();
-        runningAttempts.remove(entry);
-        entry.complete(outcome);
+    private void finishWithoutRunning(RunningAttempt runningAttempt, Outcome outcome) {
+        runningAttempt.detachThread();
+        runningAttempts.remove(runningAttempt);
+        runningAttempt.complete(outcome);
     }
 
     /** Runs on the attempt's thread, and throws nothing. */
-    private void execute(RunningAttempt entry, Decorator decorator) {
+    private void execute(RunningAttempt runningAttempt, Decorator decorator) {
         try {
-            readAndRun(entry, decorator);
+            readAndRun(runningAttempt, decorator);
         } catch (RuntimeException | Error e) {
-            entry.detachThread();
-            entry.recordEngineError(e);
+            runningAttempt.detachThread();
+            runningAttempt.recordEngineError(e);
         }
     }
 
-    private void readAndRun(RunningAttempt entry, Decorator decorator) {
+    private void readAndRun(RunningAttempt runningAttempt, Decorator decorator) {
         long now = nanoTime.getAsLong();
-        Outcome.Refused refused = admit(entry, entry.isDurable(), now);
-        if (refused != null || !entry.tryStart(now)) {
-            finishWithoutRunning(entry, refused != null ? refused : notStarted(entry));
+        // Check admission again, because the state of the node may have changed while the attempt was queued.
+        Outcome.Refused refused = admit(runningAttempt, runningAttempt.isDurable(), now);
+        if (refused != null || !runningAttempt.tryStart(now)) {
+            finishWithoutRunning(runningAttempt, refused != null ? refused : notStarted(runningAttempt));
             return;
         }
         threadState.prepare();
         @Nullable Object[] decodedArguments;
         try {
-            decodedArguments = entry.readArguments();
+            decodedArguments = runningAttempt.readArguments();
         } catch (RuntimeException | Error e) {
             threadState.clear();
-            finishWithoutRunning(entry, entry.stopReason() == null ? badArgumentsRefusal(entry, e) : notStarted(entry));
+            finishWithoutRunning(
+                    runningAttempt,
+                    runningAttempt.stopReason() == null
+                            ? badArgumentsRefusal(runningAttempt, e)
+                            : notStarted(runningAttempt));
             return;
         }
         // Check again, because deserialization may have taken a long time.
         now = nanoTime.getAsLong();
-        refused = admit(entry, entry.isDurable(), now);
-        if (refused != null || entry.stopReason() != null) {
+        refused = admit(runningAttempt, runningAttempt.isDurable(), now);
+        if (refused != null || runningAttempt.stopReason() != null) {
             threadState.clear();
-            finishWithoutRunning(entry, refused != null ? refused : notStarted(entry));
+            finishWithoutRunning(runningAttempt, refused != null ? refused : notStarted(runningAttempt));
             return;
         }
-        methods.run(
-                entry,
+        methodCaller.run(
+                runningAttempt,
                 now,
                 decorator.decorate(
-                        decodedArguments, () -> invoker.invoke(entry.details().task(), decodedArguments)));
+                        decodedArguments,
+                        () -> invoker.invoke(runningAttempt.details().task(), decodedArguments)));
     }
 
-    private static Outcome badArgumentsRefusal(RunningAttempt entry, Throwable e) {
+    private static Outcome badArgumentsRefusal(RunningAttempt runningAttempt, Throwable e) {
         if (e instanceof CodecException) {
             return new Outcome.Refused(Refusal.BAD_ARGUMENTS, String.valueOf(e.getMessage()));
         }
-        Attempt attempt = entry.details();
+        Attempt attempt = runningAttempt.details();
         log.error(
                 "Failed to deserialize the arguments of task {} called by node {}; the attempt is refused."
-                        + " Fix the argument class that caused this error",
+                        + " The caller tries another node, and the call fails if none is left. Check that all nodes have"
+                        + " the same version of the argument classes, and fix the class that the stack trace shows",
                 attempt,
                 attempt.callerNode(),
                 e);
@@ -335,20 +350,20 @@ public final class TaskExecutor implements AutoCloseable {
                 "deserializing the arguments failed with " + e.getClass().getName());
     }
 
-    private void finish(RunningAttempt entry, Outcome outcome, long tookNanos) {
+    private void finish(RunningAttempt runningAttempt, Outcome outcome, long tookNanos) {
         if (outcome instanceof Outcome.Succeeded) {
             durations
-                    .computeIfAbsent(entry.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
+                    .computeIfAbsent(runningAttempt.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
-            drains.recordSuccess(entry, tookNanos);
+            drains.recordSuccess(runningAttempt, tookNanos);
         }
-        runningAttempts.remove(entry);
-        entry.complete(outcome);
+        runningAttempts.remove(runningAttempt);
+        runningAttempt.complete(outcome);
     }
 
     /** Returns why this node must not start the attempt now, or null if the attempt may start. */
-    private Outcome.@Nullable Refused admit(RunningAttempt entry, boolean stored, long now) {
-        Attempt attempt = entry.details();
+    private Outcome.@Nullable Refused admit(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+        Attempt attempt = runningAttempt.details();
         Node node = self.get();
         if (!node.acceptsTasks()) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
@@ -360,7 +375,7 @@ public final class TaskExecutor implements AutoCloseable {
                             + " is excluded from the cluster, because its task declarations conflict with those of other"
                             + " nodes; see its log");
         }
-        Outcome.Refused drainRefusal = drains.refusal(node, entry, stored, now);
+        Outcome.Refused drainRefusal = drains.refusal(node, runningAttempt, isStoredTask, now);
         if (drainRefusal != null) {
             return drainRefusal;
         }
@@ -369,7 +384,7 @@ public final class TaskExecutor implements AutoCloseable {
             return new Outcome.Refused(
                     Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
         }
-        if (entry.isOverdue(now)) {
+        if (runningAttempt.isOverdue(now)) {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
         return attempt.task().role() == Role.MASTER
@@ -378,7 +393,7 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Returns whether this node would start a stored attempt of the task now.
+     * Returns whether this node would now start an attempt of the task that comes from the task store.
      *
      * @param partition the partition of the attempt
      */
@@ -409,8 +424,8 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Returns the running durable attempts if each of them is among the candidates and only waits, by blocking on a
-     * future or by having returned one. Otherwise returns an empty set.
+     * Returns all running durable attempts if none of them is working: each is among the candidates, and either blocks
+     * on a future or has returned a future. Otherwise returns an empty set.
      */
     public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
         List<RunningAttempt> durable =
@@ -422,8 +437,9 @@ public final class TaskExecutor implements AutoCloseable {
         return allWait ? Set.copyOf(durable) : Set.of();
     }
 
-    private static Outcome notStarted(RunningAttempt entry) {
-        RunningAttempt.StopCause stop = entry.stopReason();
+    /** Returns the outcome of an attempt that was stopped before its method was called. */
+    private static Outcome notStarted(RunningAttempt runningAttempt) {
+        RunningAttempt.StopCause stop = runningAttempt.stopReason();
         return switch (stop == null ? RunningAttempt.StopCause.SHUTDOWN : stop) {
             case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
             case MASTERSHIP_LOST ->
@@ -431,18 +447,18 @@ public final class TaskExecutor implements AutoCloseable {
             case CALLER_GONE ->
                 new Outcome.Refused(
                         Refusal.TOO_LATE, "the calling node left the cluster before the attempt could start");
-            case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, entry.deadlock());
+            case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, runningAttempt.deadlock());
             case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before the attempt could start");
             case CALLER_GAVE_UP ->
-                entry.isDurable()
+                runningAttempt.isDurable()
                         ? new Outcome.Refused(Refusal.TOO_LATE, "the attempt was cancelled before it could start")
                         : new Outcome.Cancelled();
         };
     }
 
     /**
-     * Runs the watchdog in a plain loop. A scheduled executor allocates memory between two runs,
-     * and never repeats a run that has failed.
+     * Runs the watchdog in a plain loop, so that it survives a full heap. A scheduled executor allocates memory between
+     * two runs, and never repeats a run that has failed.
      */
     private void watchUntilClosed() {
         Throwable unloggedError = null;
@@ -469,7 +485,7 @@ public final class TaskExecutor implements AutoCloseable {
                 }
                 if (now - lastDeadlockCheckNanos >= DeadlockDetector.INTERVAL.toNanos()) {
                     lastDeadlockCheckNanos = now;
-                    deadlocks.check(runningAttempts, threads.pools());
+                    deadlockDetector.check(runningAttempts, threads.pools());
                 }
             } catch (RuntimeException | Error e) {
                 // Log the error in the next round, because the heap may be full now.
@@ -483,30 +499,30 @@ public final class TaskExecutor implements AutoCloseable {
         throughputs.forEach((task, throughput) -> throughput
                 .retryAfter()
                 .sample(now, throughput.completed().sum(), remoteAttemptSlots.used(task) >= settings.threads()));
-        for (RunningAttempt entry : runningAttempts) {
-            Throwable error = entry.engineError();
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            Throwable error = runningAttempt.engineError();
             if (error == null) {
-                stopIfOverdue(entry, now);
+                stopIfOverdue(runningAttempt, now);
             } else {
-                finishWithoutRunning(entry, new Outcome.Unknown("the executor failed with " + error, false));
+                finishWithoutRunning(runningAttempt, new Outcome.Unknown("the executor failed with " + error, false));
                 log.error(
                         "The executor failed while running task {}; the outcome is unknown."
                                 + " The method may have run, so check its effects unless the task is retried",
-                        entry.details(),
+                        runningAttempt.details(),
                         error);
             }
         }
         threads.pools().forEach(FairPool::resume);
     }
 
-    private static void stopIfOverdue(RunningAttempt entry, long now) {
-        if (entry.isOverdue(now) && entry.stopReason() == null) {
+    private static void stopIfOverdue(RunningAttempt runningAttempt, long now) {
+        if (runningAttempt.isOverdue(now) && runningAttempt.stopReason() == null) {
             log.warn(
                     "Task {} exceeded its timeout of {}; interrupting it."
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks",
-                    entry.details(),
-                    entry.details().task().timeoutText());
-            entry.stop(RunningAttempt.StopCause.TIMED_OUT);
+                    runningAttempt.details(),
+                    runningAttempt.details().task().timeoutText());
+            runningAttempt.stop(RunningAttempt.StopCause.TIMED_OUT);
         }
     }
 
@@ -514,9 +530,9 @@ public final class TaskExecutor implements AutoCloseable {
     public List<Overrun> overruns(Duration atLeast) {
         List<Overrun> found = List.of();
         long now = nanoTime.getAsLong();
-        for (RunningAttempt entry : runningAttempts) {
-            Attempt attempt = entry.details();
-            Duration runningFor = entry.runningFor();
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            Attempt attempt = runningAttempt.details();
+            Duration runningFor = runningAttempt.runningFor();
             // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
             Duration excess = Duration.ofNanos(Math.min(
                     now - attempt.deadlineNanos(),
@@ -549,8 +565,8 @@ public final class TaskExecutor implements AutoCloseable {
     /** Returns whether the method of this attempt is inside {@link System#exit}. */
     public boolean isExitingJvm(Attempt attempt) {
         return runningAttempts.stream()
-                .filter(entry -> entry.details() == attempt)
-                .flatMap(entry -> Stream.ofNullable(entry.thread()))
+                .filter(runningAttempt -> runningAttempt.details() == attempt)
+                .flatMap(runningAttempt -> Stream.ofNullable(runningAttempt.thread()))
                 .flatMap(thread -> Stream.of(thread.getStackTrace()))
                 .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
                         && frame.getMethodName().equals("exit"));
@@ -558,10 +574,11 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Stops a running or queued attempt that its caller has cancelled. Does nothing if there is no such attempt. */
     public void cancel(String taskId, int attemptNumber, String reason) {
-        for (RunningAttempt entry : runningAttempts) {
-            if (entry.attempt() == attemptNumber && entry.taskId().equals(taskId)) {
-                log.debug("Cancelling task {}: {}", entry.details(), reason);
-                entry.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            if (runningAttempt.attempt() == attemptNumber
+                    && runningAttempt.taskId().equals(taskId)) {
+                log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
+                runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         }
     }
@@ -575,21 +592,23 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public void stopForDepartedCaller(Predicate<Attempt> ofCaller) {
         List<RunningAttempt> orphans = runningAttempts.stream()
-                .filter(entry -> ofCaller.test(entry.details()))
+                .filter(runningAttempt -> ofCaller.test(runningAttempt.details()))
                 .toList();
         // Stop the queued attempts first. Otherwise they would start in the slots that the running attempts free.
-        orphans.stream().filter(entry -> entry.runningFor().isZero()).forEach(TaskExecutor::stopOrphan);
+        orphans.stream()
+                .filter(runningAttempt -> runningAttempt.runningFor().isZero())
+                .forEach(TaskExecutor::stopOrphan);
         orphans.forEach(TaskExecutor::stopOrphan);
     }
 
-    private static void stopOrphan(RunningAttempt entry) {
-        if (entry.stopReason() == null) {
-            Attempt attempt = entry.details();
+    private static void stopOrphan(RunningAttempt runningAttempt) {
+        if (runningAttempt.stopReason() == null) {
+            Attempt attempt = runningAttempt.details();
             log.info(
                     "Interrupting task {}, because the calling node {} has left the cluster",
                     attempt,
                     attempt.callerNode());
-            entry.stop(RunningAttempt.StopCause.CALLER_GONE);
+            runningAttempt.stop(RunningAttempt.StopCause.CALLER_GONE);
         }
     }
 
@@ -603,28 +622,33 @@ public final class TaskExecutor implements AutoCloseable {
         return drains;
     }
 
-    /** Returns whether a running {@code MASTER} attempt of the partition has reached this duration, or usually does. */
+    /**
+     * Returns whether a {@code MASTER} attempt of the partition is at least as old as the limit, or belongs to a task
+     * that usually takes that long.
+     */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
         return runningAttempts.stream()
-                .filter(entry -> entry.isForMasterOf(partition) && !entry.ignoresStop(Drain.STOP_WAIT))
-                .anyMatch(entry -> {
-                    Duration usual = usualDuration(entry.taskName());
-                    return entry.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
+                .filter(runningAttempt ->
+                        runningAttempt.isForMasterOf(partition) && !runningAttempt.ignoresStop(Drain.STOP_WAIT))
+                .anyMatch(runningAttempt -> {
+                    Duration usual = usualDuration(runningAttempt.taskName());
+                    return runningAttempt.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
                 });
     }
 
     /** Stops the attempts that run under this epoch, because the mastership has ended. */
     public void stopMasterTasks(Partition partition, long epoch) {
         drains.removeHandOver(partition, epoch);
-        for (RunningAttempt entry : runningAttempts) {
-            if (entry.isForMasterOf(partition) && entry.details().epoch() == epoch) {
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            if (runningAttempt.isForMasterOf(partition)
+                    && runningAttempt.details().epoch() == epoch) {
                 log.warn(
                         "Interrupting task {}, because the mastership of {} in epoch {} has ended."
                                 + " The task's retry and onNodeLoss settings decide whether it runs again",
-                        entry.details(),
+                        runningAttempt.details(),
                         partition,
                         epoch);
-                entry.stop(RunningAttempt.StopCause.MASTERSHIP_LOST);
+                runningAttempt.stop(RunningAttempt.StopCause.MASTERSHIP_LOST);
             }
         }
     }
@@ -632,8 +656,12 @@ public final class TaskExecutor implements AutoCloseable {
     /** Returns the running and queued attempts, oldest first. */
     public List<AttemptSummary> running() {
         return runningAttempts.stream()
-                .map(entry -> new AttemptSummary(
-                        entry.taskName(), entry.taskId(), entry.attempt(), entry.callerNode(), entry.age()))
+                .map(runningAttempt -> new AttemptSummary(
+                        runningAttempt.taskName(),
+                        runningAttempt.taskId(),
+                        runningAttempt.attempt(),
+                        runningAttempt.callerNode(),
+                        runningAttempt.age()))
                 .sorted(Comparator.comparing(AttemptSummary::age).reversed())
                 .toList();
     }
@@ -684,7 +712,7 @@ public final class TaskExecutor implements AutoCloseable {
     @Override
     public void close() {
         drains.close();
-        runningAttempts.forEach(entry -> entry.stop(RunningAttempt.StopCause.SHUTDOWN));
+        runningAttempts.forEach(runningAttempt -> runningAttempt.stop(RunningAttempt.StopCause.SHUTDOWN));
         threads.close().forEach(Runnable::run);
         closed = true;
         LockSupport.unpark(watchdog);

@@ -14,8 +14,9 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * Calls a task's method through the bean's proxy, so that transactions and other advice apply. A thread-local marker
- * prevents the interceptor from dispatching this call again. Thread-safe.
+ * Calls a task's method through the bean's proxy, so that transactions and other advice apply. That proxy also contains
+ * HA Task's interceptor, which sends calls to a node. A thread-local marker makes the interceptor pass this call
+ * through instead of dispatching it again. Thread-safe.
  */
 public final class TaskInvoker {
 
@@ -62,7 +63,7 @@ public final class TaskInvoker {
     }
 
     private static @Nullable Object toFuture(@Nullable Object result) {
-        // Operators may call other tasks on any thread, so the depth goes into the subscriber's context.
+        // Reactor operators may call other tasks on any thread, so the Nesting depth goes into the Reactor context.
         return result instanceof Mono<?> mono
                 ? mono.contextWrite(Context.of(Nesting.class, Nesting.depthOfNextCall()))
                         .toFuture()

@@ -35,8 +35,8 @@ public interface TaskObserver {
     }
 
     /**
-     * Reports a direct call, on the caller's thread. Durable tasks are not reported here, but only by
-     * {@link #runStarted} on the executing node.
+     * Reports the start of a call, on the caller's thread. Durable tasks are not reported here, but only by {@link
+     * #runStarted} on the executing node.
      *
      * @param taskId the id of the call
      */

@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Placements;
 
-/** The tasks of this node by name. Immutable. */
+/**
+ * The tasks of this node by name. A renamed task is also found by its <em>former names</em>, which stored tasks and
+ * nodes of an earlier application version still use. Immutable.
+ */
 public final class TaskRegistry {
 
     private final Map<String, TaskDefinition> tasks;
@@ -63,7 +66,8 @@ public final class TaskRegistry {
     }
 
     /**
-     * Returns the partition count of each group that a task uses.
+     * Returns the partition count of each group that a task uses. A group is a separate mastership, and each of its
+     * partitions has one master.
      *
      * @param partitions the partition counts of the groups that have more than one partition
      */

@@ -13,8 +13,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Owns the threads that run attempts, and the pools that limit how many of them run. Each source of attempts and each
- * {@linkplain Nesting depth} has its own pool, so that none can starve another. Thread-safe.
+ * Owns the threads that run attempts, and the pools that limit how many of them run. All pools share the same threads.
+ * Each source of attempts (this node, another node or the task store) and each {@linkplain Nesting depth} has its own
+ * pool, so that none can starve another. Thread-safe.
  */
 final class TaskThreads {
 
@@ -73,6 +74,7 @@ final class TaskThreads {
 
     /** Returns the pool for this source and depth. After {@link #close()} the returned pool is closed too. */
     FairPool pool(PoolKind source, int depth) {
+        // Beyond MAX_SHALLOW_DEPTH, all sources share one pool per depth. REMOTE only serves as its map key.
         PoolKey key = new PoolKey(depth > MAX_SHALLOW_DEPTH ? PoolKind.REMOTE : source, depth);
         FairPool known = pools.get(key);
         return known != null ? known : create(key);

@@ -16,9 +16,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reads and clears the thread-locals of well-known holder classes, such as the MDC and Spring's transaction, security
- * and request holders. Holders of optional libraries are
- * looked up by name. Thread-safe.
+ * Keeps the state of one task from reaching the next task on a reused thread. Reads and clears the thread-locals of
+ * well-known holder classes, such as the MDC and Spring's transaction, security and request holders. Holders of
+ * optional libraries are looked up by name. Thread-safe.
  */
 final class ThreadState {
 

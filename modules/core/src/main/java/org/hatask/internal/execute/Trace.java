@@ -3,7 +3,7 @@ package org.hatask.internal.execute;
 import java.util.Map;
 
 /**
- * The tracing context of an attempt, which connects the run on any node to the trace of the call. The engine only
+ * The tracing context of an attempt, which connects the execution on any node to the trace of the call. HA Task only
  * transports the context, and does not interpret the content.
  */
 public interface Trace {
@@ -13,7 +13,7 @@ public interface Trace {
 
     /**
      * Returns the HTTP-style headers to send to another node, such as {@code traceparent}. The map is empty without
-     * tracing. The link drops headers that are too long or contain invalid characters.
+     * tracing. The connection between the nodes drops headers that are too long or contain invalid characters.
      */
     Map<String, String> headers();
 

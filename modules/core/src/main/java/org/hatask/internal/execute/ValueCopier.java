@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the arguments and results of local calls, so that a local call behaves like a remote call: the caller and the
- * method never see each other's changes to an object. Immutable values are not copied. Thread-safe.
+ * Copies the arguments and results of local calls (those that the calling node executes itself) by serializing them, so
+ * that a local call behaves like a remote call: the caller and the method never see each other's changes to an object.
+ * Immutable values are not copied. Thread-safe.
  */
 public final class ValueCopier {
 
@@ -162,6 +163,10 @@ public final class ValueCopier {
         };
     }
 
+    /**
+     * Serializes each argument separately. The codec accepts only whole argument lists, so the other arguments are set
+     * to null.
+     */
     private List<byte[]> serializeEach(TaskDefinition task, @Nullable Object[] arguments) {
         List<byte[]> serialized = new ArrayList<>();
         for (int i = 0; i < arguments.length; i++) {

@@ -32,17 +32,18 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 
 /**
- * Creates and starts the {@code @PrimaryOnly} beans (the marked beans) on promotion, and stops and destroys them on
- * demotion.
+ * Keeps the {@code @PrimaryOnly} beans (the <em>marked</em> beans) running on only one node. Creates and starts them
+ * when this node becomes the master (<em>promotion</em>), and stops and destroys them when its mastership ends
+ * (<em>demotion</em>).
  *
  * <p>With cold standby, the master is called the <em>primary</em>, and the other nodes are on <em>standby</em>.
  *
- * <p>A promotion creates the beans in dependency order, starts the lifecycle beans by phase, and starts
- * {@code @Scheduled} methods last. A demotion runs these steps in reverse. If a step of a promotion fails, all beans
- * are stopped and destroyed before the failure is reported.
+ * <p>A promotion creates the beans in dependency order, starts the lifecycle beans by phase, and starts {@code
+ * @Scheduled} methods last. A demotion runs these steps in reverse. If a step of a promotion fails, all beans are
+ * stopped and destroyed before the failure is reported.
  *
- * <p>Promotion and demotion run on one thread, and the application's shutdown on another. The lock of
- * {@link PrimaryScope} guards all of this work and every change of the status. The shutdown interrupts a promotion.
+ * <p>Promotion and demotion run on one thread, and the application's shutdown on another. The lock of {@link
+ * PrimaryScope} guards all of this work and every change of the status. The shutdown interrupts a promotion.
  */
 public final class ColdStandby
         implements MasterDuties, SmartLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
@@ -123,6 +124,7 @@ public final class ColdStandby
             contextRefreshed.await();
             log.info("Promotion to primary in epoch {}: starting {} @PrimaryOnly beans", epoch, status.total());
             createAll();
+            // Starts the beans with automatic startup, as Spring does after a refresh of the context.
             lifecycles.onRefresh();
             checkNotInterrupted();
             scope.oldestFirst().forEach(this::startSchedules);
@@ -214,8 +216,8 @@ public final class ColdStandby
     }
 
     /**
-     * Acquires the lock, and interrupts the holder if necessary. The holder is a promotion or a thread that creates a
-     * lazy bean, and its beans are no longer needed.
+     * Acquires the scope's lock, and interrupts the holder if necessary. Returns false if the lock was not acquired in
+     * time. The holder is a promotion or a thread that creates a lazy bean, and its beans are no longer needed.
      */
     private boolean lockOrInterrupt() {
         try {
@@ -322,7 +324,10 @@ public final class ColdStandby
         return running;
     }
 
-    /** Returns the phase just below that of the node's own lifecycle, which has the highest phase. */
+    /**
+     * Returns the phase just below that in which the node joins and leaves the cluster, so that this object starts
+     * earlier and stops later.
+     */
     @Override
     public int getPhase() {
         return SmartLifecycle.DEFAULT_PHASE - 1;
@@ -429,7 +434,9 @@ public final class ColdStandby
             }
         }
 
-        /** Keeps {@link #failingBean} during a promotion, because the exception also passes through the dependent beans. */
+        /**
+         * Keeps {@link #failingBean} during a promotion, because the exception also passes through the dependent beans.
+         */
         @Override
         public void creationFailed(MarkedBean bean) {
             steps.pollLast();
@@ -450,7 +457,9 @@ public final class ColdStandby
             finishStep(bean);
         }
 
-        /** Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failingBean}. */
+        /**
+         * Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failingBean}.
+         */
         @Override
         public void stopping(MarkedBean bean) {
             steps.clear();

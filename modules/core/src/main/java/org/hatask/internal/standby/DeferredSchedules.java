@@ -9,14 +9,14 @@ import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /**
- * Delays the {@code @Scheduled} methods of marked beans until the whole promotion has succeeded, and cancels them first
- * on demotion. Spring would schedule a scoped bean as soon as the bean is created. Spring would also fail to cancel the
- * schedules of a proxied bean, because the destruction callback receives the target.
+ * Controls the {@code @Scheduled} methods of {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only
+ * while this node is the master. The methods start only after the whole promotion to master has succeeded, and are
+ * cancelled first on demotion. Without this class, Spring would schedule a scoped bean as soon as the bean is created.
+ * Spring would also fail to cancel the schedules of a proxied bean, because the destruction callback receives the
+ * target.
  *
  * <p>One post-processor before Spring's scheduling processor wraps the bean in an object that Spring ignores. A second
  * one directly after Spring's processor unwraps the bean, so no other processor sees the wrapper.
- *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class DeferredSchedules {
 
@@ -54,9 +54,11 @@ final class DeferredSchedules {
      * Cancels the bean's schedules. Spring 6 registers them under the proxy, and Spring 7 under the innermost target.
      */
     void cancel(MarkedBean bean, Object instance) {
-        for (Object known = instance; known != null; known = AopProxyUtils.getSingletonTarget(known)) {
+        for (Object proxyOrTarget = instance;
+                proxyOrTarget != null;
+                proxyOrTarget = AopProxyUtils.getSingletonTarget(proxyOrTarget)) {
             for (ScheduledAnnotationBeanPostProcessor scheduler : schedulers) {
-                scheduler.postProcessBeforeDestruction(known, bean.targetName());
+                scheduler.postProcessBeforeDestruction(proxyOrTarget, bean.targetName());
             }
         }
     }
@@ -73,7 +75,7 @@ final class DeferredSchedules {
 
         @Override
         public Object postProcessAfterInitialization(Object bean, String beanName) {
-            return bean instanceof HiddenBean held ? held.bean() : bean;
+            return bean instanceof HiddenBean hiddenBean ? hiddenBean.bean() : bean;
         }
     }
 }

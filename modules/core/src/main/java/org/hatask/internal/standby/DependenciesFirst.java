@@ -10,21 +10,20 @@ import org.springframework.beans.factory.support.InstantiationStrategy;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * Creates the marked dependencies of a marked bean before that bean uses them. Injection only passes a proxy and
- * creates nothing, so the beans would otherwise be created in the order of their first calls.
+ * Orders the creation of {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is
+ * the master. Creates the marked dependencies of a marked bean before that bean uses them. Injection only passes a
+ * proxy and creates nothing, so the beans would otherwise be created in the order of their first calls.
  *
  * <p>The bean factory has registered the dependencies of a constructor or factory method before instantiation, and
  * those of fields and setters before initialization. This class hooks into both points.
- *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 record DependenciesFirst(PrimaryScope scope, InstantiationStrategy delegate)
         implements InstantiationStrategy, BeanPostProcessor {
 
     static void install(AbstractAutowireCapableBeanFactory beans, PrimaryScope scope) {
-        DependenciesFirst first = new DependenciesFirst(scope, beans.getInstantiationStrategy());
-        beans.setInstantiationStrategy(first);
-        beans.addBeanPostProcessor(first);
+        DependenciesFirst hook = new DependenciesFirst(scope, beans.getInstantiationStrategy());
+        beans.setInstantiationStrategy(hook);
+        beans.addBeanPostProcessor(hook);
     }
 
     private void createDependencies(@Nullable String beanName) {

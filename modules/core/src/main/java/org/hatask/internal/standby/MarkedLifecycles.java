@@ -11,18 +11,20 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 
 /**
- * Starts and stops the marked beans that implement {@link Lifecycle}, by Spring's usual rules: phases, dependencies,
- * {@code isAutoStartup}, and stop callbacks with a timeout. The context's own lifecycle processor ignores these beans,
- * because only proxy factories are registered under their names. Guarded by the lock of {@link PrimaryScope}.
+ * Starts and stops {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is the
+ * master, if they implement {@link Lifecycle}. Spring's usual rules apply: phases, dependencies, {@code isAutoStartup},
+ * and stop callbacks with a timeout.
  *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
+ * <p>The context's own lifecycle processor does not find these beans: {@link PrimaryOnlyBeans} has moved them to {@link
+ * PrimaryScope}, and has registered the factory of a proxy under each name. Callers must hold the lock of that scope,
+ * so that no bean is created or destroyed meanwhile.
  */
 final class MarkedLifecycles extends DefaultLifecycleProcessor {
 
     private final PrimaryScope scope;
     private final StartStopListener listener;
 
-    /** Is notified when a bean is started or stopped. */
+    /** Receives a notification before and after a bean starts, and before a bean stops. */
     interface StartStopListener {
 
         void starting(MarkedBean bean);
@@ -43,9 +45,9 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
         setTimeoutPerShutdownPhase(stopTimeout.toMillis());
     }
 
-    /** Returns whether a promotion starts the bean. */
+    /** Returns whether the bean is started automatically when this node becomes the master. */
     static boolean isAutoStartup(@Nullable Object instance) {
-        return instance instanceof SmartLifecycle smart && smart.isAutoStartup();
+        return instance instanceof SmartLifecycle smartLifecycle && smartLifecycle.isAutoStartup();
     }
 
     @Override
@@ -53,10 +55,10 @@ final class MarkedLifecycles extends DefaultLifecycleProcessor {
         Map<String, Lifecycle> beans = new LinkedHashMap<>();
         for (MarkedBean bean : scope.oldestFirst()) {
             Object instance = scope.existing(bean);
-            if (instance instanceof SmartLifecycle smart) {
-                beans.put(bean.name(), new ReportingSmartLifecycle(bean, smart, listener));
-            } else if (instance instanceof Lifecycle plain) {
-                beans.put(bean.name(), new ReportingLifecycle(bean, plain, listener));
+            if (instance instanceof SmartLifecycle smartLifecycle) {
+                beans.put(bean.name(), new ReportingSmartLifecycle(bean, smartLifecycle, listener));
+            } else if (instance instanceof Lifecycle lifecycle) {
+                beans.put(bean.name(), new ReportingLifecycle(bean, lifecycle, listener));
             }
         }
         return beans;

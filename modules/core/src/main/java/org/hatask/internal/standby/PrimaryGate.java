@@ -23,11 +23,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The innermost advice of a marked bean's proxy. Forwards a call to the bean if the bean exists on this node, and
+ * The innermost advice on the proxy of a {@code @PrimaryOnly} bean. The proxy exists on every node, but the bean only
+ * on the master, which is also called the primary. Forwards a call to the bean if the bean exists on this node, and
  * otherwise throws or returns a default. The bean is looked up only here, because outer advice may delay the call, for
  * example until there is a new primary. Thread-safe.
- *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class PrimaryGate implements MethodInterceptor {
 
@@ -62,7 +61,10 @@ final class PrimaryGate implements MethodInterceptor {
         Object target = createsBean(kind) ? scope.getOrCreate(bean) : scope.existing(bean);
         if (target != null) {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, invocation.getArguments());
-            return result == target && invocation instanceof ProxyMethodInvocation own ? own.getProxy() : result;
+            // A method that returns "this" must not expose the bean, which is destroyed on demotion.
+            return result == target && invocation instanceof ProxyMethodInvocation proxyInvocation
+                    ? proxyInvocation.getProxy()
+                    : result;
         }
         return switch (kind) {
             case BUSINESS -> throw new StandbyException(standbyMessage());
@@ -72,7 +74,10 @@ final class PrimaryGate implements MethodInterceptor {
         };
     }
 
-    /** A business call may create the bean. An event creates only a lazy bean, after the promotion has finished. */
+    /**
+     * Returns whether the call may create a missing bean. An ordinary call may. An event creates only a lazy bean,
+     * after the promotion has finished.
+     */
     private boolean createsBean(MethodKind kind) {
         return kind == MethodKind.BUSINESS
                 || kind == MethodKind.LISTENER && scope.phase() == PrimaryScope.ScopePhase.OPEN;
@@ -82,6 +87,7 @@ final class PrimaryGate implements MethodInterceptor {
         if (isOnApplicationEvent(method)) {
             return MethodKind.LISTENER;
         }
+        // start() counts as an ordinary method, so that it throws on standby instead of appearing to succeed.
         if (!method.getName().equals("start")
                 && (is(method, SmartLifecycle.class) || is(method, Lifecycle.class) || is(method, Phased.class))) {
             return MethodKind.LIFECYCLE;
@@ -121,6 +127,7 @@ final class PrimaryGate implements MethodInterceptor {
     }
 
     private Object metadataDefault(Method method) {
+        // The return type identifies the method: supportsAsyncExecution, getOrder or toString.
         if (method.getReturnType() == boolean.class) {
             return true;
         }
@@ -131,6 +138,7 @@ final class PrimaryGate implements MethodInterceptor {
 
     private Object scopedObject(Method method) {
         if (method.getName().equals("removeFromScope")) {
+            // Always throws, because only a demotion removes the bean.
             scope.remove(bean.targetName());
         }
         Object target = scope.getOrCreate(bean);

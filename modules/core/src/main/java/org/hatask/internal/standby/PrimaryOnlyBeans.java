@@ -20,12 +20,12 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.annotation.OrderUtils;
 
 /**
- * Removes the beans marked with {@link PrimaryOnly} from the application's startup. Each bean moves to the
- * {@link PrimaryScope}, and a proxy is injected instead. This post-processor is registered only on nodes with cold
- * standby.
+ * Removes the beans marked with {@link PrimaryOnly} from the application's startup, because they may exist only while
+ * this node is the master. {@link ColdStandby} creates them on promotion to master. Each bean moves to the {@link
+ * PrimaryScope}, and a proxy is injected instead. This post-processor is registered only on nodes with cold standby.
  *
- * <p>The annotation is found on the bean's class, on its supertypes, and on its {@code @Bean} method. If a
- * {@code @Bean} method returns an interface, an annotation on the implementing class is not found.
+ * <p>The annotation is found on the bean's class, on its supertypes, and on its {@code @Bean} method. If a {@code
+ * @Bean} method returns an interface, an annotation on the implementing class is not found.
  */
 public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcessor {
 
@@ -42,7 +42,7 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
 
     /**
      * Records which beans are declared lazy, before Spring Boot's lazy initialization makes all beans lazy. A promotion
-     * must still start the other beans.
+     * must still create the beans that are lazy only because of that setting.
      */
     @Override
     public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {

@@ -25,8 +25,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans that do not support {@code @PrimaryOnly}, with a reason and a remedy. Types of optional libraries are
- * referenced by name.
+ * Rejects beans that do not support {@code @PrimaryOnly} at startup, with a reason and a remedy. A bean with that
+ * annotation (a <em>marked</em> bean) is replaced by a proxy, and exists only between the promotion of this node to
+ * master and its demotion. Types of optional libraries are referenced by name.
  */
 record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
 
@@ -45,10 +46,11 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
         String queriedEarly = "is a listener that Spring queries for its event types before a promotion";
         REASONS_BY_REFUSED_TYPE.put(GenericApplicationListener.class.getName(), queriedEarly);
         REASONS_BY_REFUSED_TYPE.put(SmartApplicationListener.class.getName(), queriedEarly);
-        String web = "is started by the web server, which runs on every node";
-        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Filter", web);
-        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Servlet", web);
-        REASONS_BY_REFUSED_TYPE.put("org.springframework.boot.web.servlet.ServletContextInitializer", web);
+        String startedByWebServer = "is started by the web server, which runs on every node";
+        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Filter", startedByWebServer);
+        REASONS_BY_REFUSED_TYPE.put("jakarta.servlet.Servlet", startedByWebServer);
+        REASONS_BY_REFUSED_TYPE.put(
+                "org.springframework.boot.web.servlet.ServletContextInitializer", startedByWebServer);
     }
 
     private static final Map<String, String> REASONS_BY_REFUSED_ANNOTATION = Map.of(
@@ -80,8 +82,9 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
                     "Declare the type of the bean.");
         }
         checkScope(name, type, definition);
-        Class<?> raw = beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + name, false);
-        if (FactoryBean.class.isAssignableFrom(type) || raw != null && FactoryBean.class.isAssignableFrom(raw)) {
+        Class<?> factoryType = beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + name, false);
+        if (FactoryBean.class.isAssignableFrom(type)
+                || factoryType != null && FactoryBean.class.isAssignableFrom(factoryType)) {
             throw invalid(
                     name,
                     type,

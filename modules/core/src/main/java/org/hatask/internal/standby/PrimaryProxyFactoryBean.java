@@ -14,11 +14,10 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Creates the proxy that is registered under the name of a marked bean. Extends {@link ScopedProxyFactoryBean}, because
- * other code recognizes scoped proxies by that type. Unlike Spring's proxy, this proxy looks up the bean only in the
- * innermost advice. A task call must reach the dispatcher even if the bean does not exist on this node.
- *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
+ * Creates the proxy that is injected instead of a {@code @PrimaryOnly} bean, because the bean itself exists only while
+ * this node is the master. Extends {@link ScopedProxyFactoryBean}, because other code recognizes scoped proxies by that
+ * type. Unlike Spring's proxy, this proxy looks up the bean only in the innermost advice, {@link PrimaryGate}. Outer
+ * advice must be able to send the call of a task to another node even if the bean does not exist on this node.
  */
 @SuppressWarnings("serial")
 final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements BeanClassLoaderAware {

@@ -23,12 +23,15 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.Scope;
 
 /**
- * The Spring scope that holds the instances of the marked beans, in creation order (dependencies first).
+ * The Spring scope for {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is the
+ * master (the <em>primary</em>). {@link ColdStandby} opens the scope on promotion to master and closes it on demotion;
+ * a node with a closed scope is on <em>standby</em>. The scope holds the instances in creation order (dependencies
+ * first).
+ *
+ * <p>Each bean has two names. Its own name belongs to a proxy, and its <em>target name</em> to the instance.
  *
  * <p>A thread must hold {@link #lock} to create or destroy beans. That is the thread that promotes or demotes, or the
  * first caller of a lazy bean. Calls of existing beans need no lock.
- *
- * <p>A <em>marked</em> bean has {@code @PrimaryOnly}, and exists only on the master, which is also called the primary.
  */
 final class PrimaryScope implements Scope {
 
@@ -123,6 +126,7 @@ final class PrimaryScope implements Scope {
     Object getOrCreate(MarkedBean bean) {
         Object instance = instances.get(bean.name());
         if (instance == null && mayCreate()) {
+            // Spring calls get() of this scope, which creates and stores the instance.
             beans.getBean(bean.targetName());
             instance = instances.get(bean.name());
         }
@@ -175,13 +179,14 @@ final class PrimaryScope implements Scope {
     }
 
     private Object create(MarkedBean bean, ObjectFactory<?> factory) {
-        CreationListener current = Objects.requireNonNull(listener, "No creation listener is set");
+        CreationListener creationListener = Objects.requireNonNull(listener, "No creation listener is set");
         beansInCreation.add(bean.name());
-        current.creating(bean);
-        boolean done = false;
+        creationListener.creating(bean);
+        boolean isCreated = false;
         try {
             createDependencies(bean);
             Object instance = factory.getObject();
+            // Spring replaces a null bean with a placeholder that equals null.
             if (instance.equals(null)) {
                 throw new IllegalStateException(
                         "The @Bean method returned null, which is not allowed for the @PrimaryOnly bean '" + bean.name()
@@ -189,14 +194,14 @@ final class PrimaryScope implements Scope {
             }
             instances.put(bean.name(), instance);
             newestFirst.addFirst(bean);
-            done = true;
-            current.created(bean, instance);
+            isCreated = true;
+            creationListener.created(bean, instance);
             return instance;
         } finally {
             beansInCreation.remove(bean.name());
-            if (!done) {
+            if (!isCreated) {
                 destructionCallbacks.remove(bean.name());
-                current.creationFailed(bean);
+                creationListener.creationFailed(bean);
             }
         }
     }
@@ -225,8 +230,8 @@ final class PrimaryScope implements Scope {
 
     private Set<MarkedBean> dependencies(MarkedBean bean) {
         Set<MarkedBean> found = new LinkedHashSet<>();
-        for (String depending : List.of(bean.targetName(), bean.name())) {
-            for (String name : beans.getDependenciesForBean(depending)) {
+        for (String dependentName : List.of(bean.targetName(), bean.name())) {
+            for (String name : beans.getDependenciesForBean(dependentName)) {
                 MarkedBean dependency =
                         ScopedProxyUtils.isScopedTarget(name) ? findByTargetName(name) : markedBeans.get(name);
                 if (dependency != null && !dependency.equals(bean)) {

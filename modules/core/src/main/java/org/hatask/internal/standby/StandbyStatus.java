@@ -4,7 +4,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the {@code @PrimaryOnly} beans on this node, for operators.
+ * The state of the {@code @PrimaryOnly} beans on this node, for operators. A promotion to master (the <em>primary</em>)
+ * creates and starts these beans, and a demotion destroys them.
  *
  * @param state the current state
  * @param since when this state was entered, by this node's clock

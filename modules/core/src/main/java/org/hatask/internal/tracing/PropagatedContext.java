@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
- * propagation. Only values of simple JDK types are supported, so a sender cannot choose the class to deserialize.
- * Thread-safe.
+ * propagation, such as a tenant. A task runs on another thread or node than its caller, so the values are copied as
+ * JSON. Only values of simple JDK types are supported, so a sender cannot choose the class to deserialize. Thread-safe.
  */
 public final class PropagatedContext implements CallerContext {
 
@@ -174,6 +174,7 @@ public final class PropagatedContext implements CallerContext {
                     // The setValue() of this accessor would open another scope instead of removing one.
                     observations.getObservationRegistry().setCurrentObservationScope(null);
                 } else if (accessor.getValue() != null) {
+                    // Without an argument, setValue removes the value.
                     accessor.setValue();
                 }
             } catch (RuntimeException e) {
@@ -203,7 +204,7 @@ public final class PropagatedContext implements CallerContext {
             }
             accessor.setValue((V) value);
         } catch (JsonProcessingException | RuntimeException e) {
-            // The exception would repeat stored text in the log.
+            // Log only the type of the exception, because its message could contain the value.
             log.warn(
                     "The caller's context value '{}' cannot be restored ({}); the task runs without it."
                             + " Check that its ThreadLocalAccessor uses the same type on all nodes",

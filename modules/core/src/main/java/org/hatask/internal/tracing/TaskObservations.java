@@ -22,37 +22,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates Micrometer observations: one for each call, a child for each attempt, and a grandchild for the run on a
- * remote node. A local attempt has no observation for the run; the method runs in the scope of the attempt.
- * Micrometer's propagation connects the observations across nodes, with headers that the link carries.
+ * Makes tasks visible in traces by creating Micrometer observations: one for each call of a task, a child for each
+ * attempt to execute the call, and a grandchild for the <em>run</em>, which is the execution of the method on another
+ * node. A local attempt has no observation for the run; the method runs in the scope of the attempt. Micrometer's
+ * propagation connects the observations across nodes, with headers that are sent with the attempt.
  *
  * <p>An exception from one of the application's handlers may lose the observation, but never fails the call.
  * Thread-safe.
  */
 public final class TaskObservations implements TaskObserver {
 
+    /** The name of the observation of a whole call. */
     public static final String EXECUTION = "ha.execution";
+
     public static final String ATTEMPT = "ha.attempt";
     public static final String RUN = "ha.run";
 
     private static final Logger log = LoggerFactory.getLogger(TaskObservations.class);
 
     private final Supplier<ObservationRegistry> registry;
-    private final Supplier<String> self;
+    private final Supplier<String> ownNodeId;
     private volatile boolean failureLogged;
 
     /**
-     * @param registry is not resolved before the first call, because beans that customize the registry may depend on
-     *     the engine
+     * @param registry supplies the registry; not called before the first task call, because beans that customize the
+     *     registry may depend on HA Task's beans
      * @param self supplies the id of this node
      */
-    public TaskObservations(Supplier<ObservationRegistry> registry, Supplier<String> self) {
+    public TaskObservations(Supplier<ObservationRegistry> registry, Supplier<String> ownNodeId) {
         this.registry = registry;
-        this.self = self;
+        this.ownNodeId = ownNodeId;
     }
 
     /**
-     * Returns whether a meter of this name is derived from these observations. Such meters duplicate the task meters.
+     * Returns whether a meter of this name is derived from these observations. Micrometer creates such meters
+     * automatically, but they duplicate the meters that HA Task registers itself.
      */
     public static boolean isMeterOfObservation(String name) {
         String observation = name.endsWith(".active") ? name.substring(0, name.length() - ".active".length()) : name;
@@ -61,9 +65,9 @@ public final class TaskObservations implements TaskObserver {
 
     @Override
     public CallObserver callStarted(TaskDefinition task, String taskId) {
-        Observation execution =
+        Observation callObservation =
                 start(EXECUTION, Observation.Context::new, created -> describe(created, task, taskId, ""));
-        return execution.isNoop() ? CallObserver.NONE : new ObservedCall(execution);
+        return callObservation.isNoop() ? CallObserver.NONE : new ObservedCall(callObservation);
     }
 
     @Override
@@ -124,10 +128,10 @@ public final class TaskObservations implements TaskObserver {
 
     private final class ObservedCall implements CallObserver {
 
-        private final Observation execution;
+        private final Observation callObservation;
 
-        ObservedCall(Observation execution) {
-            this.execution = execution;
+        ObservedCall(Observation callObservation) {
+            this.callObservation = callObservation;
         }
 
         @Override
@@ -135,13 +139,13 @@ public final class TaskObservations implements TaskObserver {
             Map<String, String> headers = isLocal ? Map.of() : new LinkedHashMap<>();
             Supplier<Observation.Context> context = isLocal ? Observation.Context::new : () -> senderContext(headers);
             Observation observation = startChild(
-                    execution, ATTEMPT, context, created -> describeAttempt(created, attempt, node, isLocal));
+                    callObservation, ATTEMPT, context, created -> describeAttempt(created, attempt, node, isLocal));
             return observation.isNoop() ? AttemptObserver.NONE : new ObservedAttempt(observation, headers);
         }
 
         @Override
         public void finished(CallResult result, @Nullable Throwable error, long tookNanos) {
-            stop(execution, result, error);
+            stop(callObservation, result, error);
         }
     }
 
@@ -215,7 +219,7 @@ public final class TaskObservations implements TaskObserver {
         describe(observation, attempt, " run");
         observation
                 .lowCardinalityKeyValue("ha.origin", lower(origin))
-                .highCardinalityKeyValue("ha.node", self.get())
+                .highCardinalityKeyValue("ha.node", ownNodeId.get())
                 .highCardinalityKeyValue("ha.caller", attempt.callerNode());
     }
 
