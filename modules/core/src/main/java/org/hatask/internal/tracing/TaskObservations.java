@@ -47,7 +47,7 @@ public final class TaskObservations implements TaskObserver {
     /**
      * @param registry supplies the registry; not called before the first task call, because beans that customize the
      *     registry may depend on HA Task's beans
-     * @param self supplies the id of this node
+     * @param ownNodeId supplies the id of this node
      */
     public TaskObservations(Supplier<ObservationRegistry> registry, Supplier<String> ownNodeId) {
         this.registry = registry;
