@@ -1,11 +1,15 @@
 package org.hatask.internal.codec;
 
-/** Translates the exceptions that application objects throw while the codec reads their state. */
+/**
+ * Translates the exceptions that application objects throw while the codec reads their state. The messages have no
+ * subject, because {@link ValueCodecException} puts the path of the value in front.
+ */
 final class AccessFailures {
 
     private AccessFailures() {}
 
     static ValueCodecException translate(Throwable error) {
+        // Compared by name, because Hibernate is optional.
         if (error.getClass().getSimpleName().equals("LazyInitializationException")) {
             return new ValueCodecException(
                     "is lazily loaded, but its Hibernate session is closed; load it before the call, for "

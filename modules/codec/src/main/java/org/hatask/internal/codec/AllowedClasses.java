@@ -12,8 +12,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which classes the values of a task may have. The decision depends only on the application's code, never on
- * the input, and is the same for writing and reading. Thread-safe.
+ * Decides which classes the arguments, results and exceptions of a task may have. Serialized input names its own
+ * classes, so without this check an attacker could make a node instantiate any class on the class path. The decision
+ * depends only on the application's code, never on the input, and is the same for writing and reading. Thread-safe.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. The <em>signature</em> is the set of types that the task method declares.
  *
  * <p>The allowed classes are JDK values, the classes in the application's packages, the classes that the task's
  * signature declares at any depth, and the declared type of a field of an allowed class. A declared type also allows
@@ -64,6 +68,7 @@ final class AllowedClasses {
         APPLICATION,
         /** Declared by the signature, a subtype of such a class in the same package, or a JSON tree. */
         SIGNATURE,
+        /** Listed in {@link #LIBRARY_VALUES}. */
         LIBRARY_VALUE,
         /** Both {@link #SIGNATURE} and {@link #LIBRARY_VALUE} apply. */
         LIBRARY_VALUE_OF_SIGNATURE,
@@ -76,7 +81,7 @@ final class AllowedClasses {
 
     private final Shapes shapes;
     private final ClassLoader loader;
-    private final Collection<String> roots;
+    private final Collection<String> applicationPackages;
     private final Map<String, List<Class<?>>> signatureByPackage;
     private final Map<Class<?>, ClassCategory> categories = new ConcurrentHashMap<>();
 
@@ -84,13 +89,13 @@ final class AllowedClasses {
      * Creates the rules for one signature.
      *
      * @param loader the class loader of the application
-     * @param roots the packages of the application; their subpackages are included
+     * @param applicationPackages the packages of the application; their subpackages are included
      * @param signature the classes that the signature declares, at any depth
      */
-    AllowedClasses(Shapes shapes, ClassLoader loader, Collection<String> roots, Set<Class<?>> signature) {
+    AllowedClasses(Shapes shapes, ClassLoader loader, Collection<String> applicationPackages, Set<Class<?>> signature) {
         this.shapes = shapes;
         this.loader = loader;
-        this.roots = List.copyOf(roots);
+        this.applicationPackages = List.copyOf(applicationPackages);
         this.signatureByPackage = signature.stream().collect(Collectors.groupingBy(Class::getPackageName));
     }
 
@@ -113,13 +118,13 @@ final class AllowedClasses {
 
     /** Throws unless a value at this position may have this class. */
     void require(ValuePosition position, Class<?> type, boolean restricted) throws ValueCodecException {
-        Class<?> declared = element(position.declared().raw());
-        Class<?> actual = element(type);
+        Class<?> declared = innermostElementType(position.declared().raw());
+        Class<?> actual = innermostElementType(type);
         boolean allowed =
                 switch (category(actual)) {
                     case JDK, APPLICATION, SIGNATURE, LIBRARY_VALUE_OF_SIGNATURE -> true;
                     case LIBRARY_VALUE -> restricted || !JdkTypes.isJdkClass(declared);
-                    case FOREIGN_EXCEPTION -> isError(declared);
+                    case FOREIGN_EXCEPTION -> isThrowable(declared);
                     case FOREIGN_VALUE -> restricted ? actual == declared && actual.isEnum() : covers(declared, actual);
                     case FOREIGN_SERVICE -> false;
                 };
@@ -136,6 +141,7 @@ final class AllowedClasses {
     Shape find(ValuePosition position, String name, boolean restricted) throws ValueCodecException {
         JdkType known = JdkTypes.byName(name);
         Class<?> type = known != null ? known.key() : load(position, name, restricted);
+        // This node does not have the exception class.
         if (type == null) {
             return new TextOnlyExceptionShape(name, shapes);
         }
@@ -149,19 +155,20 @@ final class AllowedClasses {
     @Nullable
     Class<?> load(ValuePosition position, String name, boolean restricted) throws ValueCodecException {
         Matcher array = ARRAY.matcher(name);
+        // An array of primitives has no element class. The stand-in "java." passes the name checks below.
         String element = array.matches() ? Objects.requireNonNullElse(array.group(1), "java.") : name;
         if (!CLASS_NAME.matcher(element).matches()) {
             // The message omits the name, because an attacker could use the name to forge a log line.
             throw new ValueCodecException("has an invalid class name");
         }
-        if (!mayBeAllowed(element(position.declared().raw()), element)) {
+        if (!mayBeAllowed(innermostElementType(position.declared().raw()), element)) {
             throw notAllowed(element);
         }
         Class<?> type;
         try {
             type = Class.forName(name, false, loader);
         } catch (ClassNotFoundException | LinkageError e) {
-            if (isError(position.declared().raw())) {
+            if (isThrowable(position.declared().raw())) {
                 return null;
             }
             throw new ValueCodecException(
@@ -175,7 +182,7 @@ final class AllowedClasses {
     private boolean mayBeAllowed(Class<?> declared, String name) {
         String packageName = name.substring(0, Math.max(0, name.lastIndexOf('.')));
         return name.startsWith("java.")
-                || isError(declared)
+                || isThrowable(declared)
                 || isApplicationPackage(packageName)
                 || signatureByPackage.containsKey(packageName)
                 || declared.getPackageName().equals(packageName)
@@ -207,7 +214,7 @@ final class AllowedClasses {
         if (declared.contains(type) || JsonNodeShape.isTree(type.getName())) {
             return ClassCategory.SIGNATURE;
         }
-        if (isError(type)) {
+        if (isThrowable(type)) {
             return ClassCategory.FOREIGN_EXCEPTION;
         }
         if (findProblem(type) != null) {
@@ -220,12 +227,13 @@ final class AllowedClasses {
         return DeclaredTypeScanner.findProblem(shapes, type.getName(), type);
     }
 
+    /** Returns whether {@code type} is the declared type, or a subtype in the same package. */
     private static boolean covers(Class<?> declared, Class<?> type) {
         return declared.isAssignableFrom(type) && declared.getPackageName().equals(type.getPackageName());
     }
 
     private boolean isApplicationPackage(String name) {
-        return roots.stream().anyMatch(root -> name.equals(root) || name.startsWith(root + "."));
+        return applicationPackages.stream().anyMatch(root -> name.equals(root) || name.startsWith(root + "."));
     }
 
     private static boolean isLibraryValue(String name) {
@@ -233,11 +241,11 @@ final class AllowedClasses {
         return LIBRARY_VALUES.contains(name) || nested > 0 && LIBRARY_VALUES.contains(name.substring(0, nested));
     }
 
-    private static Class<?> element(Class<?> type) {
-        return type.isArray() ? element(type.getComponentType()) : type;
+    private static Class<?> innermostElementType(Class<?> type) {
+        return type.isArray() ? innermostElementType(type.getComponentType()) : type;
     }
 
-    private static boolean isError(Class<?> type) {
+    private static boolean isThrowable(Class<?> type) {
         return Throwable.class.isAssignableFrom(type);
     }
 

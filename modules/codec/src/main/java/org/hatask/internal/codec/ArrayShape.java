@@ -40,12 +40,12 @@ final class ArrayShape extends Shape {
                 out.json().writeNumber(number);
             }
         } else {
-            items(out, value);
+            writeElements(out, value);
         }
         out.json().writeEndArray();
     }
 
-    private void items(StateWriter out, Object value) throws IOException {
+    private void writeElements(StateWriter out, Object value) throws IOException {
         int length = Array.getLength(value);
         for (int i = 0; i < length; i++) {
             try {
@@ -60,7 +60,7 @@ final class ArrayShape extends Shape {
     Object read(StateReader in, int number) throws IOException {
         in.startArray(type().getTypeName());
         if (component == byte.class) {
-            return bytes(in, number);
+            return readBytes(in, number);
         }
         return in.assemble(number, in.readItems(false, elementPosition), parts -> {
             Object array = Array.newInstance(component, parts.length);
@@ -75,7 +75,7 @@ final class ArrayShape extends Shape {
         });
     }
 
-    private Object bytes(StateReader in, int number) throws IOException {
+    private Object readBytes(StateReader in, int number) throws IOException {
         if (in.json().nextToken() != JsonToken.VALUE_STRING) {
             throw in.typeMismatch("byte[]");
         }

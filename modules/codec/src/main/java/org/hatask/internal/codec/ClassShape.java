@@ -6,16 +6,16 @@ import java.util.Objects;
 import org.springframework.util.ClassUtils;
 
 /**
- * Serializes a {@link Class} object by its name. Only allowed classes can be named, and reading does not initialize the
- * class.
+ * Serializes a {@link Class} object by its name. Only {@linkplain AllowedClasses allowed classes} can be named, and
+ * reading does not initialize the class.
  */
 final class ClassShape extends Shape {
 
-    private final ValuePosition any;
+    private final ValuePosition objectPosition;
 
     ClassShape(Shapes shapes) {
         super(Class.class.getName(), Class.class);
-        this.any = shapes.position(Object.class);
+        this.objectPosition = shapes.position(Object.class);
     }
 
     @Override
@@ -26,7 +26,7 @@ final class ClassShape extends Shape {
     @Override
     void write(StateWriter out, Object value) throws IOException {
         Class<?> type = (Class<?>) value;
-        out.require(any, type);
+        out.require(objectPosition, type);
         out.json().writeString(type.getName());
     }
 
@@ -37,6 +37,6 @@ final class ClassShape extends Shape {
         }
         String name = in.json().getText();
         Class<?> primitive = ClassUtils.resolvePrimitiveClassName(name);
-        return primitive != null ? primitive : Objects.requireNonNull(in.load(any, name));
+        return primitive != null ? primitive : Objects.requireNonNull(in.load(objectPosition, name));
     }
 }

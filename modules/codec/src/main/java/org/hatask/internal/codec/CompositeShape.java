@@ -4,7 +4,11 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Serializes a value that is created from its parts in one step. The JSON is an array of the parts. */
+/**
+ * Serializes a value that is created from its parts in one step, such as an {@code Optional} or the result of
+ * {@code List.of}. Each part has a {@link ValuePosition}, which gives its declared type. The JSON is an array of the
+ * parts.
+ */
 final class CompositeShape<T> extends Shape {
 
     private final PartExtractor<T> extractor;
@@ -12,7 +16,7 @@ final class CompositeShape<T> extends Shape {
     private final @Nullable AssemblyCost cost;
     private final ValuePosition[] positions;
 
-    /** Charges the work of creating the value from its parts. */
+    /** Subtracts the work of creating the value from the budget that limits the decoding of one input. */
     interface AssemblyCost {
         void charge(DecodingBudget budget, @Nullable Object[] parts) throws ValueCodecException;
     }

@@ -22,7 +22,8 @@ final class ContainerShape extends Shape {
 
     private final Function<@Nullable Comparator<Object>, Object> factory;
     private final boolean isSorted;
-    private final ValuePosition comparators;
+    private final ValuePosition comparatorPosition;
+    /** The declared type of the elements, or the declared types of the keys and the values. */
     private final ValuePosition[] positions;
 
     /**
@@ -41,7 +42,7 @@ final class ContainerShape extends Shape {
         super(type.getName(), type);
         this.factory = factory;
         this.isSorted = isSorted;
-        this.comparators = shapes.position(Comparator.class);
+        this.comparatorPosition = shapes.position(Comparator.class);
         this.positions = positions(shapes, withDeclaredArguments(type, declared));
     }
 
@@ -73,7 +74,7 @@ final class ContainerShape extends Shape {
         out.startArray();
         if (isSorted) {
             try {
-                out.writeValue(comparators, comparator(value));
+                out.writeValue(comparatorPosition, comparator(value));
             } catch (ValueCodecException e) {
                 throw e.prependPath("comparator()");
             }
@@ -110,14 +111,18 @@ final class ContainerShape extends Shape {
         return read(in, number, null);
     }
 
-    /** Reads the content into {@code target}, or into a new container if {@code target} is null. */
+    /**
+     * Reads the content into {@code target}, or into a new container if {@code target} is null. A target is an instance
+     * of an application class that extends the container class.
+     */
     @SuppressWarnings("unchecked")
     Object read(StateReader in, int number, @Nullable Object target) throws IOException {
         in.startArray(type().getName());
         Comparator<Object> order = null;
         if (isSorted) {
             in.json().nextToken();
-            order = (Comparator<Object>) in.readValue(comparators);
+            order = (Comparator<Object>) in.readValue(comparatorPosition);
+            // An exception of any library passes the class check, so its code must not run as a comparator.
             if (order instanceof Throwable) {
                 throw in.typeMismatch("comparator");
             }

@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A declared type with its resolved type arguments. The writer and the reader derive the same declared type, so the
- * output can omit type information that follows from the declaration.
+ * The type with which a field, parameter or result is declared in the code, such as {@code List<Order>}, with resolved
+ * type arguments. The writer and the reader derive the same declared type, so the output can omit type information that
+ * follows from the declaration.
  *
  * @param raw the erased class
  * @param arguments one type for each type parameter, or an empty list if the arguments are unknown
@@ -92,11 +93,11 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
 
     /** Returns a type argument of a generic supertype, for example the element type of {@code Iterable}. */
     DeclaredType argumentOf(Class<?> generic, int index) {
-        DeclaredType seen = as(generic);
+        DeclaredType seen = asSupertype(generic);
         return seen == null || seen.arguments.size() <= index ? ANY : seen.arguments.get(index);
     }
 
-    private @Nullable DeclaredType as(Class<?> supertype) {
+    private @Nullable DeclaredType asSupertype(Class<?> supertype) {
         if (raw == supertype) {
             return this;
         }
@@ -107,7 +108,7 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
         supertypes.add(raw.getGenericSuperclass());
         return supertypes.stream()
                 .filter(Objects::nonNull)
-                .flatMap(type -> Stream.ofNullable(resolve(type).as(supertype)))
+                .flatMap(type -> Stream.ofNullable(resolve(type).asSupertype(supertype)))
                 .findFirst()
                 .orElse(null);
     }

@@ -9,8 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks declared types at any depth. Collects their classes, and the first reason why a value could never be
- * serialized. An instance is used by one thread.
+ * Walks a declared type and the types of its fields and elements, at any depth. The walk finds types that could never
+ * be serialized before a task is called, and collects the classes that {@link AllowedClasses} accepts for a signature.
+ * An instance is used by one thread.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. A {@linkplain Shape shape} writes and reads the instances of one class.
  */
 final class DeclaredTypeScanner {
 
@@ -34,13 +38,14 @@ final class DeclaredTypeScanner {
     static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
         DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
         types.forEach(type -> scanner.scan(shapes.position(type), null));
-        int known;
+        // A type argument that no field uses has not been visited yet. Repeat until no new position appears.
+        int positionsBefore;
         do {
-            known = scanner.seenPositions.size();
+            positionsBefore = scanner.seenPositions.size();
             for (ValuePosition position : List.copyOf(scanner.seenPositions)) {
                 position.declared().arguments().forEach(argument -> scanner.scan(shapes.position(argument), null));
             }
-        } while (known < scanner.seenPositions.size());
+        } while (positionsBefore < scanner.seenPositions.size());
         return scanner.classes;
     }
 

@@ -32,11 +32,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the work that decoding one input may cause in addition to parsing. Shared references make hashing and copying
- * exponential in the size of the input, and equal hash codes make filling a set quadratic. Such work cannot be
- * interrupted, so the reader estimates and charges the work in advance. To <em>charge</em> work is to subtract its
- * steps from the budget, and to fail if the budget is used up. One step is about one visited object. An
- * instance is used by one thread.
+ * Limits the work that decoding one input may cause in addition to parsing, so that a small crafted input cannot block
+ * a thread for hours. Shared references make hashing and copying exponential in the size of the input, and equal hash
+ * codes make filling a set quadratic. Such work cannot be interrupted, so the reader estimates and charges the work in
+ * advance. To <em>charge</em> work is to subtract its steps from the budget, and to fail if the budget is used up. One
+ * step is about one visited object. An instance is used by one thread.
+ *
+ * <p>A <em>walk</em> estimates a call of {@code hashCode}, {@code equals}, {@code compareTo} or {@code toString} by
+ * visiting the objects that the call would visit. A <em>key</em> is a map key, or an element of a set or priority
+ * queue.
  */
 final class DecodingBudget {
 
@@ -74,13 +78,13 @@ final class DecodingBudget {
     private long printableCharacters;
 
     /** The total length of the constructor arguments of each exception, including the message. */
-    private final Map<Throwable, Long> messages = new IdentityHashMap<>(0);
+    private final Map<Throwable, Long> messageLengths = new IdentityHashMap<>(0);
 
     /**
      * The non-JDK objects that enclose the current point of the walk. Their code may stop at a cycle, for example by
      * reading only an id.
      */
-    private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>(0));
+    private final Set<Object> enclosingObjects = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
     private boolean metCycle;
 
@@ -90,8 +94,13 @@ final class DecodingBudget {
      */
     private @Nullable Map<Object, WalkResult> walkResults;
 
+    /** The steps that a walk has charged, and the steps that the real call would take in the worst case. */
     private record WalkResult(long charged, long steps) {}
 
+    /**
+     * Creates the budget for an input of this many bytes. The steps are divided by {@code divisor}: 1 for reading, and
+     * more for an estimate with a safety margin.
+     */
     DecodingBudget(AllowedClasses allowed, int inputLength, int divisor) {
         this.allowed = allowed;
         this.limit = (BASE_STEPS + STEPS_PER_BYTE * inputLength) / divisor;
@@ -99,6 +108,7 @@ final class DecodingBudget {
     }
 
     void charge(long steps) throws ValueCodecException {
+        // The cap prevents an overflow; any value above the limit has the same effect.
         spentSteps += Math.min(steps, limit + 1);
         if (spentSteps > limit) {
             throw tooExpensive();
@@ -156,7 +166,7 @@ final class DecodingBudget {
      * be too expensive.
      */
     void recordMessageLength(Throwable error, long characters) {
-        messages.put(error, characters);
+        messageLengths.put(error, characters);
     }
 
     private long walk(ObjectMethod method, @Nullable Object value, int depth) throws ValueCodecException {
@@ -185,7 +195,7 @@ final class DecodingBudget {
                 ? 1 + walkContent(method, value, depth + 1)
                 : walkFields(method, value, depth);
         if (method == ObjectMethod.PRINT && value instanceof Throwable error) {
-            steps += chargeAndReturn(error.getClass().getName().length() + messages.getOrDefault(error, 0L));
+            steps += chargeAndReturn(error.getClass().getName().length() + messageLengths.getOrDefault(error, 0L));
         }
         if (spentSteps - before >= MIN_CACHED_STEPS) {
             Map<Object, WalkResult> large = walkResults == null ? new IdentityHashMap<>() : walkResults;
@@ -202,12 +212,12 @@ final class DecodingBudget {
                     "is a library exception with its own hashCode, equals or compareTo, used as a set element"
                             + " or map key; use a List");
         }
-        if (!path.add(value)) {
+        if (!enclosingObjects.add(value)) {
             metCycle = true;
             return 1;
         }
         try {
-            long steps = 1 + (inheritsFromJdk(value.getClass()) ? walkContent(method, value, depth + 1) : 0);
+            long steps = 1 + (extendsJdkContainer(value.getClass()) ? walkContent(method, value, depth + 1) : 0);
             if (method == ObjectMethod.PRINT) {
                 steps += chargeAndReturn(value.getClass().getName().length());
             }
@@ -218,11 +228,11 @@ final class DecodingBudget {
         } catch (IllegalAccessException e) {
             throw AccessFailures.translate(e);
         } finally {
-            path.remove(value);
+            enclosingObjects.remove(value);
         }
     }
 
-    private static boolean inheritsFromJdk(Class<?> type) {
+    private static boolean extendsJdkContainer(Class<?> type) {
         Class<?> ancestor = type;
         while (!JdkTypes.isJdkClass(ancestor)) {
             ancestor = ancestor.getSuperclass();
@@ -318,6 +328,7 @@ final class DecodingBudget {
         return isText ? value.toString().length() : 0;
     }
 
+    /** Returns whether lookups stay fast even if all keys have the same hash code. */
     private static boolean hasCheapKeys(Object container, Collection<?> keys) {
         if (container instanceof Hashtable
                 || container instanceof CopyOnWriteArraySet
@@ -389,7 +400,7 @@ final class DecodingBudget {
         private final ObjectMethod method;
         private final @Nullable Object[] keys;
 
-        private long heaviest;
+        private long maxKeySteps;
 
         SortedKeyCharger(ObjectMethod method, @Nullable Object[] keys) {
             this.method = method;
@@ -403,8 +414,8 @@ final class DecodingBudget {
             int comparisons = Integer.SIZE - Integer.numberOfLeadingZeros(index);
             long steps = spentSteps - before;
             // Most comparisons end with the smaller key, but one may read all of a large key near the root.
-            charge(steps * comparisons + heaviest / 16);
-            heaviest = Math.max(heaviest, steps);
+            charge(steps * comparisons + maxKeySteps / 16);
+            maxKeySteps = Math.max(maxKeySteps, steps);
         }
     }
 
@@ -414,10 +425,10 @@ final class DecodingBudget {
         private final boolean comparesWithAll;
 
         /** By index: the steps of <code>equals</code>, or 0 until the key collides. */
-        private final long[] comparing;
+        private final long[] equalsSteps;
 
         /** By index: the previous key with the same hash code, or -1. */
-        private final int[] previous;
+        private final int[] previousWithSameHash;
 
         private final Map<Integer, Integer> lastByHash = new HashMap<>();
 
@@ -427,8 +438,8 @@ final class DecodingBudget {
         HashedKeyCharger(Object container, @Nullable Object[] keys) {
             this.keys = keys;
             this.comparesWithAll = container instanceof CopyOnWriteArraySet;
-            this.comparing = new long[keys.length];
-            this.previous = new int[keys.length];
+            this.equalsSteps = new long[keys.length];
+            this.previousWithSameHash = new int[keys.length];
             this.slots = new int[usesLinearProbing(container) ? 2 * keys.length : 0];
         }
 
@@ -441,27 +452,27 @@ final class DecodingBudget {
                 // Set.of compares two elements directly, without their hash codes.
                 int slot = keys.length == 2 ? 0 : Math.floorMod(hash, slots.length);
                 for (; slots[slot] != 0; slot = (slot + 1) % slots.length) {
-                    compare(index, slots[slot] - 1);
+                    chargeComparison(index, slots[slot] - 1);
                 }
                 slots[slot] = index + 1;
             } else {
                 Integer last = lastByHash.put(hash, index);
-                previous[index] = last == null ? -1 : last;
-                for (int other = previous[index]; other >= 0; other = previous[other]) {
-                    compare(index, other);
+                previousWithSameHash[index] = last == null ? -1 : last;
+                for (int other = previousWithSameHash[index]; other >= 0; other = previousWithSameHash[other]) {
+                    chargeComparison(index, other);
                 }
             }
         }
 
-        private void compare(int one, int other) throws ValueCodecException {
-            charge(Math.max(comparing(one), comparing(other)));
+        private void chargeComparison(int one, int other) throws ValueCodecException {
+            charge(Math.max(equalsStepsOf(one), equalsStepsOf(other)));
         }
 
-        private long comparing(int index) throws ValueCodecException {
-            if (comparing[index] == 0) {
-                comparing[index] = chargeCall(ObjectMethod.EQUALS, keys[index]);
+        private long equalsStepsOf(int index) throws ValueCodecException {
+            if (equalsSteps[index] == 0) {
+                equalsSteps[index] = chargeCall(ObjectMethod.EQUALS, keys[index]);
             }
-            return comparing[index];
+            return equalsSteps[index];
         }
     }
 }

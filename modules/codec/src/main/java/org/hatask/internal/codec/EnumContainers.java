@@ -6,8 +6,9 @@ import java.util.EnumSet;
 import java.util.Map;
 
 /**
- * Creates the shapes of {@link EnumSet} and {@link EnumMap}. Both need their enum class even when they are empty. A set
- * is written with an extra constant, and an empty map relies on its declared type.
+ * Creates the {@linkplain Shape shapes} that serialize {@link EnumSet} and {@link EnumMap}. Creating either container
+ * requires its enum class, even when the container is empty. A set is therefore written with an extra constant, and an
+ * empty map relies on its declared type.
  */
 @SuppressWarnings({"unchecked", "rawtypes"}) // The enum class is only available at run time.
 final class EnumContainers {
@@ -36,12 +37,12 @@ final class EnumContainers {
     }
 
     static Shape map(Shapes shapes, DeclaredType declared) {
-        Class<?> key = declared.argumentOf(Map.class, 0).raw();
+        Class<?> keyType = declared.argumentOf(Map.class, 0).raw();
         return new CompositeShape<EnumMap>(
                 EnumMap.class.getName(),
                 EnumMap.class,
                 map -> {
-                    if (map.isEmpty() && !key.isEnum()) {
+                    if (map.isEmpty() && !keyType.isEnum()) {
                         throw new ValueCodecException("is an empty EnumMap whose key type is not declared");
                     }
                     return JdkContainers.items(map);
@@ -49,7 +50,7 @@ final class EnumContainers {
                 items -> {
                     EnumMap map = new EnumMap(
                             items.length == 0
-                                    ? key
+                                    ? keyType
                                     : JdkValues.<Enum>get(items, 0).getDeclaringClass());
                     for (int i = 0; i + 1 < items.length; i += 2) {
                         map.put((Enum) JdkValues.get(items, i), items[i + 1]);

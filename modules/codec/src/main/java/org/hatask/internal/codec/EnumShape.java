@@ -10,7 +10,10 @@ import org.springframework.util.function.SingletonSupplier;
 /** Serializes an enum constant by its name. */
 final class EnumShape extends Shape {
 
-    /** Filled on first use, because reading the constants initializes the class, and the class may not be allowed. */
+    /**
+     * Filled on first use, because reading the constants initializes the class, which must not happen before
+     * {@link AllowedClasses} has accepted the class.
+     */
     private final Supplier<Map<String, Object>> constants;
 
     EnumShape(Class<?> type) {

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 import org.xml.sax.SAXParseException;
 
 /**
- * The JDK constructor with which an exception is recreated. A constructor is needed because the fields of JDK
- * exceptions are not accessible by reflection.
+ * The JDK constructor with which {@link ThrowableShape} recreates a deserialized exception. A constructor is needed
+ * because the fields of JDK exceptions are not accessible by reflection.
  *
  * @param type the JDK class that declares the constructor
  * @param parameters the parameter types of the constructor
@@ -43,7 +43,7 @@ import org.xml.sax.SAXParseException;
  */
 record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentExtractor extractor) {
 
-    private static final ExceptionConstructor PLAIN = new ExceptionConstructor(
+    private static final ExceptionConstructor MESSAGE_ONLY = new ExceptionConstructor(
             Throwable.class, List.of(String.class), error -> new Object[] {ThrowableAccess.message(error)});
 
     /** The constructors of the JDK exceptions that have state in addition to the message and the cause. */
@@ -124,6 +124,10 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
         return new ExceptionConstructor(type, parameters, error -> extractor.extract(type.cast(error)));
     }
 
+    /**
+     * Returns the constructor of the nearest JDK class in the hierarchy that needs its own, or else that of
+     * {@code Throwable}.
+     */
     static ExceptionConstructor of(Class<?> error) {
         for (Class<?> each = error; each != Throwable.class; each = each.getSuperclass()) {
             Class<?> type = each;
@@ -134,11 +138,11 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
             }
             if (hasInaccessibleState(type)) {
                 return hasMessageConstructor(type)
-                        ? new ExceptionConstructor(type, PLAIN.parameters, PLAIN.extractor)
-                        : PLAIN;
+                        ? new ExceptionConstructor(type, MESSAGE_ONLY.parameters, MESSAGE_ONLY.extractor)
+                        : MESSAGE_ONLY;
             }
         }
-        return PLAIN;
+        return MESSAGE_ONLY;
     }
 
     /** Returns whether the class belongs to the JDK and has state that cannot be copied by reflection. */
@@ -152,11 +156,12 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
 
     /**
      * Returns whether a constructor that takes only the message can recreate the exception. This is the fallback for
-     * JDK exceptions that are not listed here. Their other fields get default values.
+     * JDK exceptions that are not listed in {@link #SPECIAL}. Their other fields get default values.
      */
     private static boolean hasMessageConstructor(Class<?> type) {
         try {
             Throwable sample = (Throwable) type.getConstructor(String.class).newInstance("?");
+            // Throws if the constructor has already set the cause, which the reader must set later.
             sample.initCause(new Exception());
             return "?".equals(sample.getMessage());
         } catch (ReflectiveOperationException | RuntimeException e) {

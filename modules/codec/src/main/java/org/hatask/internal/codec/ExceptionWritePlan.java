@@ -9,8 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records how the exceptions within one value are written. Writing is repeated with an adjusted plan until the
- * exceptions can be written and read back. An instance is used by one thread.
+ * Records which fields of exceptions are omitted, and how their messages are written. An exception should reach the
+ * caller even if one of its fields cannot be serialized. {@link StateFormat} therefore writes a value, reads it back if
+ * necessary, and repeats this with an adjusted plan until both steps succeed. A <em>copy</em> is an exception that was
+ * read back. An instance is used by one thread.
  */
 final class ExceptionWritePlan {
 
@@ -32,7 +34,7 @@ final class ExceptionWritePlan {
     }
 
     private final Set<StateField> omittedFields = new HashSet<>();
-    private final Map<Throwable, MessageMode> messages = new IdentityHashMap<>(0);
+    private final Map<Throwable, MessageMode> messageModes = new IdentityHashMap<>(0);
     private boolean omitsWholeFields;
 
     boolean omits(StateField field) {
@@ -53,8 +55,9 @@ final class ExceptionWritePlan {
     }
 
     /**
-     * Switches to omitting whole fields of exceptions, because a record's constructor may reject a missing component.
-     * Returns false if the plan has already switched or omits nothing.
+     * Switches from omitting the innermost field that fails to omitting the whole field of the exception that contains
+     * it, because a record's constructor may reject a missing component. Returns false if the plan has already switched
+     * or omits nothing.
      */
     boolean omitWholeFields() {
         if (omitsWholeFields || omittedFields.isEmpty()) {
@@ -66,7 +69,7 @@ final class ExceptionWritePlan {
     }
 
     MessageMode messageMode(Throwable error) {
-        return messages.getOrDefault(error, MessageMode.OWN);
+        return messageModes.getOrDefault(error, MessageMode.OWN);
     }
 
     /** Compares the messages of exceptions and their copies. Returns whether the plan has changed. */
@@ -78,7 +81,7 @@ final class ExceptionWritePlan {
             if (before == MessageMode.OWN || before == MessageMode.COMPUTED) {
                 MessageMode after = nextMode(before, original, copies.get(i));
                 changed |= after != before;
-                messages.put(original, after);
+                messageModes.put(original, after);
             }
         }
         return changed;

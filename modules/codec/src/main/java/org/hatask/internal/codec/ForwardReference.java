@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A placeholder for an object that cannot be created yet because it is part of a reference cycle. An example is a
- * record with a list whose elements refer back to the record. An instance is used by one thread.
+ * A placeholder that {@link StateReader} uses for an object that cannot be created yet because it is part of a
+ * reference cycle. An example is a record with a list whose elements refer back to the record. An instance is used by
+ * one thread.
  */
 final class ForwardReference {
 

@@ -7,7 +7,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Determines whether the instances of a class are deeply immutable. */
+/**
+ * Determines whether the instances of a class are deeply immutable. A task that runs on the calling node can share such
+ * a value with its caller, without a copy.
+ */
 final class Immutability {
 
     private Immutability() {}
@@ -37,6 +40,7 @@ final class Immutability {
             JdkType known = JdkTypes.of(raw);
             return known != null && known.isImmutable();
         }
+        // Inherited fields are not analyzed, so a class with a superclass counts as mutable.
         if (raw.getSuperclass() != Object.class && raw.getSuperclass() != Record.class) {
             return false;
         }
@@ -60,8 +64,8 @@ final class Immutability {
     private static boolean isAlwaysImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
         Class<?> raw = type.raw();
         Class<?>[] permitted = raw.getPermittedSubclasses();
-        boolean known = JdkTypes.isJdkClass(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
-        if (known) {
+        boolean needsNoSubclassCheck = JdkTypes.isJdkClass(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
+        if (needsNoSubclassCheck) {
             return isImmutable(type, enclosing, allowRecursion);
         }
         return permitted != null

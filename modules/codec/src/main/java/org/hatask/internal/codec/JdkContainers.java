@@ -44,8 +44,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
 /**
- * Registers the supported JDK collections and maps, and one map class of Spring. To add a type, add a line to the
- * static initializer.
+ * Registers the supported JDK collections and maps, and one map class of Spring. Their fields are not accessible by
+ * reflection, so each entry defines how to read the content and recreate the container. Many JDK container classes are
+ * not public and are identified by a sample instance. To add a type, add a line to the static initializer.
  */
 final class JdkContainers {
 
@@ -62,13 +63,13 @@ final class JdkContainers {
             ConcurrentHashMap.class,
             ConcurrentSkipListMap.class);
 
-    private static final Collection<Object> ANY = List.of();
+    private static final Collection<Object> EMPTY_COLLECTION = List.of();
     private static final SortedSet<Object> NO_ELEMENTS = new TreeSet<>();
     private static final SortedMap<Object, Object> NO_ENTRIES = new TreeMap<>();
 
     /**
-     * {@code Set.of} and {@code Map.of} probe linearly, which is quadratic even for similar strings. Larger sets and
-     * maps are therefore read as hash tables.
+     * {@code Set.of} and {@code Map.of} resolve hash collisions by linear probing, so creating them takes quadratic
+     * time even for similar strings. Larger sets and maps are therefore read as hash tables.
      */
     private static final int MAX_LINEAR_PROBING_SIZE = 1000;
 
@@ -122,9 +123,12 @@ final class JdkContainers {
                 Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);
         add(EnumMap.class, EnumMap.class.getName(), EnumContainers::map);
-        add(LinkedCaseInsensitiveMap.class, LinkedCaseInsensitiveMap.class.getName(), JdkContainers::caseInsensitive);
+        add(
+                LinkedCaseInsensitiveMap.class,
+                LinkedCaseInsensitiveMap.class.getName(),
+                JdkContainers::caseInsensitiveMapShape);
 
-        addView("unmodifiableCollection", ANY, ArrayList::new, Collections::unmodifiableCollection);
+        addView("unmodifiableCollection", EMPTY_COLLECTION, ArrayList::new, Collections::unmodifiableCollection);
         addAliases(
                 addView("unmodifiableList", List.of(), ArrayList::new, Collections::unmodifiableList),
                 Collections.unmodifiableList(new LinkedList<>()),
@@ -245,10 +249,10 @@ final class JdkContainers {
     }
 
     /**
-     * Returns the shape of the rows of {@code JdbcTemplate}. Copying the fields would lose the anonymous map behind the
-     * case-insensitive views.
+     * Returns the shape of the case-insensitive maps that {@code JdbcTemplate} returns as rows. Copying the fields
+     * would lose the anonymous map behind the case-insensitive views.
      */
-    private static Shape caseInsensitive(Shapes shapes, DeclaredType declared) {
+    private static Shape caseInsensitiveMapShape(Shapes shapes, DeclaredType declared) {
         return new CompositeShape<LinkedCaseInsensitiveMap<?>>(
                 LinkedCaseInsensitiveMap.class.getName(),
                 LinkedCaseInsensitiveMap.class,
@@ -270,6 +274,7 @@ final class JdkContainers {
                 shapes.position(ContainerShape.withDeclaredArguments(LinkedHashMap.class, declared)));
     }
 
+    /** Returns the elements of a collection, or the alternating keys and values of a map. */
     static @Nullable Object[] items(Object container) {
         if (container instanceof Map<?, ?> map) {
             List<@Nullable Object> items = new ArrayList<>(map.size() * 2);

@@ -2,7 +2,8 @@ package org.hatask.internal.codec;
 
 /**
  * A serializable JDK type. The fields of JDK classes are not accessible by reflection, so each supported type is
- * registered explicitly.
+ * registered explicitly, in {@link JdkValues} or {@link JdkContainers}. A {@linkplain Shape shape} writes and reads the
+ * instances of one class.
  *
  * @param name the type name in the serialized form
  * @param key the class under which the shape is cached; one of the implementation classes if the type has several

@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up the serializable JDK types by class or by name. */
+/**
+ * Looks up the serializable JDK types, which {@link JdkValues} and {@link JdkContainers} register, by class or by name.
+ */
 final class JdkTypes {
 
     private static final Map<Class<?>, JdkType> BY_CLASS = new HashMap<>();
@@ -41,12 +43,12 @@ final class JdkTypes {
         if (exact != null || !isJdkClass(type)) {
             return exact;
         }
-        Class<?> plain = JdkContainers.standardClass(type);
+        Class<?> standardContainer = JdkContainers.standardClass(type);
         return FAMILIES.entrySet().stream()
                 .filter(family -> family.getKey().isAssignableFrom(type))
                 .map(Map.Entry::getValue)
                 .findFirst()
-                .orElse(plain == null ? null : BY_CLASS.get(plain));
+                .orElse(standardContainer == null ? null : BY_CLASS.get(standardContainer));
     }
 
     static @Nullable JdkType byName(String name) {

@@ -62,7 +62,12 @@ import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Registers the supported JDK values other than collections. To add a type, add a line to the static initializer. */
+/**
+ * Registers the supported JDK values other than collections. Their fields are not accessible by reflection, so each
+ * entry defines how to write and recreate a value. A <em>scalar</em> is one JSON string, number or boolean. A
+ * <em>composite</em> is a JSON array of parts, and a <em>holder</em> is a composite with one part. To add a type, add a
+ * line to the static initializer.
+ */
 final class JdkValues {
 
     /** The maximum digits of a number. The cost of parsing grows faster than the number of digits. */
@@ -72,10 +77,10 @@ final class JdkValues {
     private static final int MAX_EXPONENT = 10_000;
 
     /** The maximum length of a regular expression. The cost of compiling is quadratic. */
-    private static final int MAX_PATTERN = 5_000;
+    private static final int MAX_PATTERN_LENGTH = 5_000;
 
     /** The composite types that are immutable. */
-    private static final Set<Class<?>> IMMUTABLE_TYPES = Set.of(
+    private static final Set<Class<?>> IMMUTABLE_COMPOSITES = Set.of(
             OptionalInt.class,
             OptionalLong.class,
             OptionalDouble.class,
@@ -101,8 +106,8 @@ final class JdkValues {
         integer(Long.class, Long.MIN_VALUE, Long.MAX_VALUE, number -> number);
         scalar(Float.class, JsonGenerator::writeNumber, json -> Float.valueOf(json.getText()));
         scalar(Double.class, JsonGenerator::writeNumber, json -> Double.valueOf(json.getText()));
-        digits(BigInteger.class, BigInteger::new);
-        digits(BigDecimal.class, BigDecimal::new);
+        bigNumber(BigInteger.class, BigInteger::new);
+        bigNumber(BigDecimal.class, BigDecimal::new);
 
         text(Instant.class, Instant::parse);
         text(Duration.class, Duration::parse);
@@ -307,7 +312,7 @@ final class JdkValues {
         });
     }
 
-    private static <T extends Number> void digits(Class<T> type, Function<String, T> reader) {
+    private static <T extends Number> void bigNumber(Class<T> type, Function<String, T> reader) {
         scalar(
                 type,
                 (json, value) -> {
@@ -340,9 +345,9 @@ final class JdkValues {
 
     /** Returns the pattern if compiling it is cheap enough. Canonical equivalence makes compiling exponential. */
     private static String requireCheapPattern(String pattern, int flags) throws ValueCodecException {
-        if (pattern.length() > MAX_PATTERN || (flags & Pattern.CANON_EQ) != 0) {
-            throw new ValueCodecException(
-                    "is a Pattern with CANON_EQ or more than " + MAX_PATTERN + " characters; pass it as a string");
+        if (pattern.length() > MAX_PATTERN_LENGTH || (flags & Pattern.CANON_EQ) != 0) {
+            throw new ValueCodecException("is a Pattern with CANON_EQ or more than " + MAX_PATTERN_LENGTH
+                    + " characters; pass it as a string");
         }
         return pattern;
     }
@@ -368,7 +373,7 @@ final class JdkValues {
         ALL.add(new JdkType(
                 type.getName(),
                 type,
-                IMMUTABLE_TYPES.contains(type),
+                IMMUTABLE_COMPOSITES.contains(type),
                 (shapes, declared) -> new CompositeShape<>(
                         type.getName(), type, extractor, factory, positions.apply(shapes, declared))));
     }

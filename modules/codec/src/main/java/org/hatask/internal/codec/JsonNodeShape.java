@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonNodeShape extends Shape {
 
-    private static final Set<String> NODES =
+    private static final Set<String> JSON_NODE_CLASS_NAMES =
             Set.of("com.fasterxml.jackson.databind.JsonNode", "tools.jackson.databind.JsonNode");
 
     private final Object mapper;
     private final Method toValue;
     private final Method toTree;
-    private final ValuePosition any;
+    private final ValuePosition objectPosition;
 
     JsonNodeShape(Class<?> node, Shapes shapes) throws ValueCodecException {
         super(node.getName(), node);
@@ -34,11 +34,11 @@ final class JsonNodeShape extends Shape {
         } catch (ReflectiveOperationException e) {
             throw new ValueCodecException("is a JsonNode of an unsupported Jackson version", e);
         }
-        this.any = shapes.position(Object.class);
+        this.objectPosition = shapes.position(Object.class);
     }
 
     static boolean isTree(String className) {
-        return NODES.contains(className);
+        return JSON_NODE_CLASS_NAMES.contains(className);
     }
 
     /** Returns the {@code JsonNode} base class of the given class, or null if the class is not a node. */
@@ -61,7 +61,8 @@ final class JsonNodeShape extends Shape {
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        out.writeItems(new @Nullable Object[] {toPlainValue(out, call(toValue, value, Object.class), 0)}, any);
+        out.writeItems(
+                new @Nullable Object[] {toPlainValue(out, call(toValue, value, Object.class), 0)}, objectPosition);
     }
 
     /** Copies a tree without shared references, and turns the object of a <code>POJONode</code> into JSON as Jackson would. */
@@ -88,6 +89,7 @@ final class JsonNodeShape extends Shape {
             }
             return copy;
         }
+        // The JsonNode is inside an exception, and exceptions are written without beans.
         if (out.isInError()) {
             // Jackson would call the object's getters, which may lead to a bean.
             throw new ValueCodecException("is a JsonNode that wraps an object");
@@ -98,7 +100,7 @@ final class JsonNodeShape extends Shape {
     @Override
     Object read(StateReader in, int number) throws IOException {
         in.startArray(name());
-        @Nullable Object[] parts = in.readTree(any);
+        @Nullable Object[] parts = in.readTree(objectPosition);
         if (parts.length != 1 || !isPlain(parts[0])) {
             throw in.typeMismatch(name());
         }

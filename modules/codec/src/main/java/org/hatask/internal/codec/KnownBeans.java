@@ -16,10 +16,13 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
 /**
- * Recognizes beans by identity, so that exceptions are serialized without them. As a post-processor, this class
- * receives beans of every scope and the products of factory beans before they are proxied. The remaining beans,
- * including those of parent contexts, come from the singleton registries. This class never creates a bean and holds
- * only weak references. Thread-safe.
+ * Recognizes Spring beans by identity. A field of an exception may refer to a bean, and serializing that field would
+ * copy the bean and everything that it refers to. {@link StateFormat} uses this class to omit such fields.
+ *
+ * <p>Beans come from two sources. As a post-processor, this class receives each bean that the context creates, in any
+ * scope, and each product of a factory bean. It runs first, and so receives the instances before they are proxied.
+ * Beans that bypass this post-processor, such as registered instances and the beans of parent contexts, come from the
+ * singleton registries. This class never creates a bean and holds only weak references. Thread-safe.
  */
 public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
 
@@ -27,7 +30,7 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
     private final Set<WeakIdentity> beans = ConcurrentHashMap.newKeySet();
     private final ReferenceQueue<Object> collectedReferences = new ReferenceQueue<>();
 
-    /** The number of singletons when the registries were last read completely. */
+    /** The number of singletons when the registries were last read, or -1 if they have not been read completely. */
     private volatile int singletonCount = -1;
 
     public KnownBeans(BeanFactory factory) {
@@ -82,6 +85,9 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         singletonCount = count;
     }
 
+    /**
+     * Remembers the bean and, if it is a proxy, its targets. Also removes the references to garbage-collected beans.
+     */
     private void add(@Nullable Object bean) {
         for (Reference<?> gone = collectedReferences.poll(); gone != null; gone = collectedReferences.poll()) {
             beans.remove(gone);

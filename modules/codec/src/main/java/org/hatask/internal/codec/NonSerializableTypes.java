@@ -32,7 +32,7 @@ import org.springframework.stereotype.Component;
 
 /**
  * Recognizes types that are not serializable because they are bound to one process: streams, threads, connections, code
- * and beans.
+ * and beans. Copying their fields to another node would not give a working object.
  */
 final class NonSerializableTypes {
 
@@ -86,8 +86,7 @@ final class NonSerializableTypes {
 
     /**
      * Returns why instances of this class are not serializable, as the rest of a sentence whose subject is the value.
-     * Returns null if no rule
-     * of this class applies.
+     * Returns null if none of the checks finds a problem.
      */
     static @Nullable String findProblem(Class<?> type) {
         if (type.isHidden() || type.isSynthetic()) {
@@ -120,7 +119,8 @@ final class NonSerializableTypes {
         if (type.getPackageName().equals("java.util.function") || type == Runnable.class || type == Callable.class) {
             return "is a " + type.getName() + ", which is a function and cannot be serialized";
         }
-        boolean isOpen = JdkTypes.isJdkClass(type) && (type.isInterface() || JdkTypes.isSupertype(type));
-        return isOpen && !isProcessBound(type) ? null : findProblem(type);
+        boolean mayHaveSerializableSubtype =
+                JdkTypes.isJdkClass(type) && (type.isInterface() || JdkTypes.isSupertype(type));
+        return mayHaveSerializableSubtype && !isProcessBound(type) ? null : findProblem(type);
     }
 }

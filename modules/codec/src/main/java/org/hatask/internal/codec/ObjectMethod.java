@@ -69,7 +69,7 @@ enum ObjectMethod {
         return fieldUsage.get(type);
     }
 
-    /** Returns whether a constructor of this record may copy its arguments. */
+    /** Returns whether a constructor of this record class may copy its arguments. */
     static boolean copiesComponents(Class<?> record) {
         return new BytecodeScanner(record, List.of("<init>")).mayCopyArguments;
     }

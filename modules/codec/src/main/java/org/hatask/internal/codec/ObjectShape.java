@@ -33,25 +33,27 @@ final class ObjectShape extends Shape {
 
     private final List<StateField> fields;
     private final SerializationConstructor constructor;
-    private final @Nullable ContainerShape items;
+    /** Serializes the content if the class extends a JDK collection or map; otherwise null. */
+    private final @Nullable ContainerShape inheritedContainer;
 
     ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
         this.fields = StateField.of(type, shapes);
-        DeclaredType ancestor = ancestor(type);
-        this.items = STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : items(ancestor, shapes);
+        DeclaredType ancestor = nearestJdkSuperclass(type);
+        this.inheritedContainer =
+                STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
         this.constructor = new SerializationConstructor(type.raw(), ancestor.raw(), List.of());
     }
 
-    private static DeclaredType ancestor(DeclaredType type) {
+    private static DeclaredType nearestJdkSuperclass(DeclaredType type) {
         DeclaredType parent = Objects.requireNonNull(type.parent());
-        return JdkTypes.isJdkClass(parent.raw()) ? parent : ancestor(parent);
+        return JdkTypes.isJdkClass(parent.raw()) ? parent : nearestJdkSuperclass(parent);
     }
 
-    private static ContainerShape items(DeclaredType ancestor, Shapes shapes) throws ValueCodecException {
+    private static ContainerShape containerShapeOf(DeclaredType ancestor, Shapes shapes) throws ValueCodecException {
         if (JdkTypes.of(ancestor.raw()) != null
-                && shapes.position(ancestor).shape(ancestor.raw()) instanceof ContainerShape own) {
-            return own;
+                && shapes.position(ancestor).shape(ancestor.raw()) instanceof ContainerShape containerShape) {
+            return containerShape;
         }
         throw new ValueCodecException("extends " + ancestor + ", whose fields are not accessible");
     }
@@ -65,8 +67,8 @@ final class ObjectShape extends Shape {
     @Override
     Map<String, ValuePosition> childPositions() {
         Map<String, ValuePosition> positions = fieldPositions(fields);
-        if (items != null) {
-            positions.putAll(items.childPositions());
+        if (inheritedContainer != null) {
+            positions.putAll(inheritedContainer.childPositions());
         }
         return positions;
     }
@@ -77,15 +79,15 @@ final class ObjectShape extends Shape {
     }
 
     @Override
-    long remainingAfter(Object value, long room) throws ValueCodecException {
-        return StateField.remainingAfter(fields, value, room);
+    long remainingAfter(Object value, long available) throws ValueCodecException {
+        return StateField.remainingAfter(fields, value, available);
     }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        if (items != null) {
+        if (inheritedContainer != null) {
             out.json().writeFieldName(ITEMS);
-            items.write(out, value);
+            inheritedContainer.write(out, value);
         }
         StateField.writeAll(out, fields, value);
     }
@@ -94,9 +96,9 @@ final class ObjectShape extends Shape {
     Object read(StateReader in, int number) throws IOException {
         Object object = constructor.newInstance();
         in.openObject(number, object);
-        if (items != null && ITEMS.equals(in.json().currentName())) {
+        if (inheritedContainer != null && ITEMS.equals(in.json().currentName())) {
             in.json().nextToken();
-            items.read(in, number, object);
+            inheritedContainer.read(in, number, object);
             in.json().nextToken();
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));

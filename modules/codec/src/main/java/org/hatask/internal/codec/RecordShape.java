@@ -18,8 +18,11 @@ final class RecordShape extends Shape {
 
     private final List<StateField> fields;
     private final Constructor<?> constructor;
+    /** The values of components that are missing from the input: null, zero or false. */
     private final @Nullable Object[] defaults;
+
     private final boolean hasIdentity;
+    /** Whether the constructor may copy collections or arrays, which counts against the {@link DecodingBudget}. */
     private final boolean copiesComponents;
 
     RecordShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
@@ -35,6 +38,7 @@ final class RecordShape extends Shape {
             throw new IllegalStateException("Every record has a canonical constructor", e);
         }
         this.constructor.setAccessible(true);
+        // Sharing of an immutable, non-recursive record is not observable, so the record is written in full each time.
         this.hasIdentity = !Immutability.isImmutableTree(type);
         this.copiesComponents = hasIdentity && ObjectMethod.copiesComponents(type.raw());
     }

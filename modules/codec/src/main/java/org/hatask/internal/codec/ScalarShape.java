@@ -10,6 +10,7 @@ import java.util.Set;
 /** Serializes an immutable value as one JSON string, number or boolean. */
 final class ScalarShape<T> extends Shape {
 
+    /** The classes that the reader assumes for a JSON token without a type name. */
     private static final Set<Class<?>> NATIVE_JSON_TYPES =
             Set.of(String.class, Integer.class, Double.class, Boolean.class);
 
@@ -46,8 +47,10 @@ final class ScalarShape<T> extends Shape {
         if (value instanceof BigDecimal number
                         && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
                 || value instanceof BigInteger integer && integer.bitLength() > JdkValues.MAX_DIGITS) {
+            // Writing may reject a number of this size.
             return -1;
         }
+        // An escaped character takes up to six bytes.
         return available - (value instanceof String text ? MAX_SCALAR_LENGTH + 6L * text.length() : MAX_SCALAR_LENGTH);
     }
 

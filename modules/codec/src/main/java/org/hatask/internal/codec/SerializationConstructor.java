@@ -32,7 +32,10 @@ final class SerializationConstructor {
     private final Class<?> type;
     private final Constructor<?> ancestorConstructor;
 
-    /** Created on first use, because newer JDKs then initialize the class, and the class may not be allowed. */
+    /**
+     * Created on first use, because newer JDKs then initialize the class, which must not happen before
+     * {@link AllowedClasses} has accepted the class.
+     */
     private volatile @Nullable Constructor<?> constructor;
 
     /**

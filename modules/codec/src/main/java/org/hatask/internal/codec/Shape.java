@@ -4,8 +4,14 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Writes and reads the instances of one class at positions of one declared type. A {@linkplain ValuePosition position}
- * is a parameter, a result, a field or an element of a container. Thread-safe.
+ * Defines the JSON form of one class, and writes and reads its instances. There is one subclass for each kind of value,
+ * such as records, arrays and exceptions; {@link Shapes} selects among them. Thread-safe.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. A shape belongs to a position, because the declared type gives the types of the parts: the elements of an
+ * {@code ArrayList} differ between {@code List<String>} and {@code List<Order>}. The declared type <em>implies</em> a
+ * shape if values of that shape are written without a type name. A <em>member</em> is a name and a value in a JSON
+ * object.
  */
 abstract class Shape {
 
@@ -35,8 +41,8 @@ abstract class Shape {
     }
 
     /**
-     * Returns whether the class check can be skipped if the declared type implies this shape. Array elements are
-     * checked one by one.
+     * Returns whether the check by {@link AllowedClasses} can be skipped if the declared type implies this shape. Array
+     * elements are checked one by one.
      */
     final boolean isAlwaysAllowed() {
         return isAlwaysAllowed;

@@ -13,6 +13,9 @@ import org.springframework.util.ClassUtils;
 /**
  * Selects the {@link Shape} for each class, or reports why the class is not serializable. The startup checks, the
  * writer and the reader all use this class, so they apply the same rules. Thread-safe.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. A {@linkplain Shape shape} writes and reads the instances of one class.
  */
 final class Shapes {
 
@@ -35,12 +38,12 @@ final class Shapes {
         Class<?> implementation =
                 JdkTypes.isJdkClass(declared) ? JdkContainers.defaultImplementation(declared) : declared;
         boolean needsTypeName = implementation == Object.class
-                || Modifier.isAbstract(implementation.getModifiers()) && !isConcrete(implementation);
+                || Modifier.isAbstract(implementation.getModifiers()) && !hasShapeEvenIfAbstract(implementation);
         return needsTypeName ? null : position.shape(implementation);
     }
 
     /** Returns whether the class has a shape even if the class is declared abstract. */
-    private static boolean isConcrete(Class<?> type) {
+    private static boolean hasShapeEvenIfAbstract(Class<?> type) {
         return type.isEnum()
                 || type.isArray()
                 || JdkTypes.of(type) != null
@@ -65,17 +68,19 @@ final class Shapes {
                     ? known.factory().create(this, position.declared())
                     : position.shape(known.key());
         }
-        Class<?> node = JsonNodeShape.findNodeClass(type);
-        if (node != null) {
-            return node == type ? new JsonNodeShape(node, this) : position.shape(node);
+        Class<?> jsonNodeClass = JsonNodeShape.findNodeClass(type);
+        if (jsonNodeClass != null) {
+            return jsonNodeClass == type ? new JsonNodeShape(jsonNodeClass, this) : position.shape(jsonNodeClass);
         }
         String reason = NonSerializableTypes.findProblem(type);
         if (reason != null) {
             throw new ValueCodecException(reason);
         }
-        Class<?> plain = JdkContainers.standardClass(type);
-        if (plain != null && (type.isAnonymousClass() || needsCustomSerialization(type)) && position.accepts(plain)) {
-            return position.shape(plain);
+        Class<?> standardContainer = JdkContainers.standardClass(type);
+        if (standardContainer != null
+                && (type.isAnonymousClass() || needsCustomSerialization(type))
+                && position.accepts(standardContainer)) {
+            return position.shape(standardContainer);
         }
         if (needsCustomSerialization(type)) {
             throw new ValueCodecException("is a " + type.getName()
@@ -83,6 +88,7 @@ final class Shapes {
         }
         DeclaredType declared = position.declared();
         if (type != declared.raw()) {
+            // The type arguments of a subclass are unknown, so use the shape of the raw class.
             return position(new DeclaredType(type, List.of())).shape(type);
         }
         if (type.isRecord()) {
@@ -103,15 +109,15 @@ final class Shapes {
             return true;
         }
         boolean isContainer = JdkContainers.standardClass(type) != null;
-        boolean replaces = false;
-        boolean hides = false;
+        boolean hasSerializationMethod = false;
+        boolean hasTransientField = false;
         for (Class<?> each = type; each != null && !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
-            replaces |= ThrowableAccess.declares(each, "writeReplace")
+            hasSerializationMethod |= ThrowableAccess.declares(each, "writeReplace")
                     || isContainer && ThrowableAccess.declares(each, "writeObject");
-            hides |= Arrays.stream(each.getDeclaredFields())
+            hasTransientField |= Arrays.stream(each.getDeclaredFields())
                     .map(Field::getModifiers)
                     .anyMatch(modifiers -> Modifier.isTransient(modifiers) && !Modifier.isStatic(modifiers));
         }
-        return replaces && hides;
+        return hasSerializationMethod && hasTransientField;
     }
 }

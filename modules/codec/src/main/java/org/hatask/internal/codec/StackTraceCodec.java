@@ -6,8 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes and joins stack traces. The frames of the node that threw the exception come first, followed by the
- * caller's frames. Each remote frame is prefixed with the id of its node.
+ * Serializes the stack trace of a task's exception, and joins it with the caller's stack trace, so that a remote
+ * failure reads like a local one. The frames of the node that threw the exception come first, followed by the caller's
+ * frames. Each remote frame is prefixed with the id of its node. The prefix is stored as the name of the class loader,
+ * which the JDK prints before the class.
  */
 final class StackTraceCodec {
 
@@ -77,13 +79,13 @@ final class StackTraceCodec {
      */
     static void appendCallerFrames(Throwable error) throws ValueCodecException {
         StackTraceElement[] localFrames = new Throwable().getStackTrace();
-        int caller = 0;
-        while (caller < localFrames.length && isEngine(localFrames[caller].getClassName())) {
-            caller++;
+        int firstCallerFrame = 0;
+        while (firstCallerFrame < localFrames.length && isEngine(localFrames[firstCallerFrame].getClassName())) {
+            firstCallerFrame++;
         }
-        List<StackTraceElement> all = new ArrayList<>(Arrays.asList(ThrowableAccess.trace(error)));
-        all.addAll(Arrays.asList(localFrames).subList(caller, localFrames.length));
-        ThrowableAccess.setTrace(error, all.toArray(StackTraceElement[]::new));
+        List<StackTraceElement> joinedFrames = new ArrayList<>(Arrays.asList(ThrowableAccess.trace(error)));
+        joinedFrames.addAll(Arrays.asList(localFrames).subList(firstCallerFrame, localFrames.length));
+        ThrowableAccess.setTrace(error, joinedFrames.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {

@@ -14,10 +14,16 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A field that is serialized as part of an object's state. */
+/**
+ * Writes and reads one field of an object as a JSON member. An object's <em>state</em> is all its fields that are
+ * neither static nor transient. The field's {@link ValuePosition} holds its declared type.
+ */
 final class StateField {
 
-    /** These fields would put all arguments and the result of a validated method into its exception. */
+    /**
+     * These fields of a Bean Validation violation would put all arguments and the result of a validated method into its
+     * exception.
+     */
     private static final Set<String> NEVER_COPIED = Set.of(
             "org.hibernate.validator.internal.engine.ConstraintViolationImpl.executableParameters",
             "org.hibernate.validator.internal.engine.ConstraintViolationImpl.executableReturnValue");
@@ -50,16 +56,17 @@ final class StateField {
         List<StateField> fields = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (DeclaredType each : hierarchy) {
-            List<StateField> own = new ArrayList<>();
+            List<StateField> declaredFields = new ArrayList<>();
             for (Field field : each.raw().getDeclaredFields()) {
                 if (isState(field) && !NEVER_COPIED.contains(each.raw().getName() + "." + field.getName())) {
                     String name = names.add(field.getName())
                             ? field.getName()
                             : each.raw().getSimpleName() + "." + field.getName();
-                    own.add(new StateField(name, field, shapes.position(each.resolve(field.getGenericType()))));
+                    declaredFields.add(
+                            new StateField(name, field, shapes.position(each.resolve(field.getGenericType()))));
                 }
             }
-            fields.addAll(0, own);
+            fields.addAll(0, declaredFields);
         }
         return Collections.unmodifiableList(fields);
     }
@@ -108,6 +115,7 @@ final class StateField {
             }
         } catch (ValueCodecException | RuntimeException e) {
             ValueCodecException problem = e instanceof ValueCodecException known ? known : AccessFailures.translate(e);
+            // Inside an exception, the next attempt to write can omit this field; see ExceptionWritePlan.
             if (out.isInError()) {
                 problem.recordOmittableField(this, owner instanceof Throwable);
             }
@@ -115,6 +123,7 @@ final class StateField {
         }
     }
 
+    /** Applies {@link Shape#remainingAfter} to the value of each field. */
     static long remainingAfter(List<StateField> fields, Object owner, long available) throws ValueCodecException {
         long left = available - Shape.MAX_SCALAR_LENGTH;
         for (StateField field : fields) {

@@ -25,10 +25,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes values as JSON by their state, that is, by all fields that are neither static nor transient. Reading runs
- * no code of the values, except for canonical record constructors and the methods that the JDK calls to fill a set or a
- * map. The format does not depend on the application's Jackson configuration, so all nodes write and read the same
- * JSON. Thread-safe.
+ * Serializes the arguments, results and exceptions of tasks, for other nodes and for the task store. Values are written
+ * as JSON by their state, that is, by all fields that are neither static nor transient. Reading runs no code of the
+ * values, except for canonical record constructors and the methods that the JDK calls to fill a set or a map. The
+ * format does not depend on the application's Jackson configuration, so all nodes write and read the same JSON.
+ * Thread-safe.
  */
 public final class StateFormat {
 
@@ -172,17 +173,17 @@ public final class StateFormat {
                     }
                     throw problem;
                 }
-                if (isFinal(output, plan)) {
+                if (isAcceptable(output, plan)) {
                     return output.json();
                 }
             }
         }
 
         /**
-         * Reads the output back if reading might fail or change a message. Returns false if the plan has changed, so
-         * that the values must be written again.
+         * Reads the output back if reading might fail or change a message. Returns false if this check has changed the
+         * plan, so that the values must be written again.
          */
-        private boolean isFinal(Output output, ExceptionWritePlan plan) throws ValueCodecException {
+        private boolean isAcceptable(Output output, ExceptionWritePlan plan) throws ValueCodecException {
             List<Throwable> errors = output.writer().errors();
             boolean computesMessage = false;
             for (Throwable error : errors) {
@@ -204,11 +205,12 @@ public final class StateFormat {
             return !plan.correctMessages(errors, copies);
         }
 
-        private Output write(@Nullable Object[] values, ExceptionWritePlan plan, boolean escaped) throws IOException {
+        private Output write(@Nullable Object[] values, ExceptionWritePlan plan, boolean escapeNonAscii)
+                throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
-                json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escaped);
+                json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
                 writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan);
                 writer.startArray();
                 for (int i = 0; i < positions.length; i++) {
@@ -220,7 +222,7 @@ public final class StateFormat {
                 }
                 json.writeEndArray();
             } catch (JsonGenerationException unpairedSurrogate) {
-                if (escaped) {
+                if (escapeNonAscii) {
                     throw unpairedSurrogate;
                 }
                 // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
@@ -243,8 +245,10 @@ public final class StateFormat {
         }
 
         /**
-         * Reads like {@link #read}, and appends the caller's frames to the stack traces of exceptions. If a value
-         * cannot be read, that value, all later values and all exceptions are returned as null.
+         * Reads values that describe a failure. Works like {@link #read}, and appends the caller's frames to the stack
+         * traces of exceptions. If a value cannot be read, that value, all later values and all exceptions are returned
+         * as null. The caller can then still report the failure from the earlier values, such as the class name and the
+         * message.
          */
         public @Nullable Object[] readErrors(byte[] json, String origin) throws ValueCodecException {
             @Nullable Object[] values = read(json, origin, true, new ArrayList<>());

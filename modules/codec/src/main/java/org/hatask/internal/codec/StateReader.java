@@ -16,10 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the output of {@link StateWriter}. The reader numbers JSON objects and arrays in the same way as the writer,
- * including the ones that it skips as unknown fields. Both are called <em>structures</em> here. If a later reference
- * points to a skipped structure, that
- * structure is read on demand. An instance reads one input on one thread.
+ * Reads the output of {@link StateWriter}. An instance reads one input on one thread.
+ *
+ * <p>A <em>structure</em> is a JSON object or array. Structures are numbered in the order in which they start, and a
+ * repeated Java object appears as a reference to such a number. The reader skips fields that its version of a class
+ * does not have, but still numbers their structures. If a later reference points to a skipped structure, that structure
+ * is read on demand.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. A {@linkplain Shape shape} writes and reads the instances of one class. To <em>charge</em> work is to subtract
+ * it from the {@link DecodingBudget}. In names, "error" means any {@code Throwable}.
  */
 final class StateReader {
 
@@ -56,7 +62,8 @@ final class StateReader {
     /** By structure number: the object, or a {@link ForwardReference}. */
     private @Nullable Object[] objects = new @Nullable Object[8];
 
-    private final List<String> names = new ArrayList<>();
+    /** The type names in the order of their first use. Later uses in the input are indexes into this list. */
+    private final List<String> typeNames = new ArrayList<>();
 
     private final Map<Lookup, Shape> shapesByLookup = new HashMap<>();
 
@@ -65,13 +72,16 @@ final class StateReader {
     /** By structure number: the offset of a skipped structure, or 0. */
     private int[] skippedOffsets = {};
 
-    private final Set<Integer> rereadSkipped = new HashSet<>();
+    private final Set<Integer> rereadNumbers = new HashSet<>();
 
     /** The numbers of the open objects. An object is open if it exists but its fields are still being read. */
     private final BitSet openObjects = new BitSet();
 
-    /** The lowest number of an open object that the current array refers to. */
-    private int lowestOpen = Integer.MAX_VALUE;
+    /**
+     * The lowest number of an open object that the current array refers to, or {@code MAX_VALUE} if there is none. That
+     * object is the outermost one and is completed last, so a set or map must wait for it before hashing its keys.
+     */
+    private int lowestOpenNumber = Integer.MAX_VALUE;
 
     /** By the number of an open object: a reference that is resolved when all fields of the object have been read. */
     private final Map<Integer, ForwardReference> completions = new HashMap<>();
@@ -172,8 +182,8 @@ final class StateReader {
      * @param needsFields whether the values will be hashed or compared, which requires all their fields
      */
     Items readItems(boolean needsFields, ValuePosition... positions) throws IOException {
-        int mark = lowestOpen;
-        lowestOpen = Integer.MAX_VALUE;
+        int outerLowestOpenNumber = lowestOpenNumber;
+        lowestOpenNumber = Integer.MAX_VALUE;
         List<@Nullable Object> items = new ArrayList<>();
         while (json.nextToken() != JsonToken.END_ARRAY) {
             int index = items.size();
@@ -183,8 +193,8 @@ final class StateReader {
                 throw e.prependPath("[" + index / positions.length + "]");
             }
         }
-        int awaited = lowestOpen;
-        lowestOpen = Math.min(mark, awaited);
+        int awaited = lowestOpenNumber;
+        lowestOpenNumber = Math.min(outerLowestOpenNumber, awaited);
         boolean incomplete = needsFields && awaited != Integer.MAX_VALUE;
         return new Items(
                 items.toArray(),
@@ -253,14 +263,14 @@ final class StateReader {
     private Shape readType(ValuePosition position) throws IOException {
         JsonToken token = json.nextToken();
         if (token == JsonToken.VALUE_STRING) {
-            names.add(json.getText());
-            return find(position, names.get(names.size() - 1));
+            typeNames.add(json.getText());
+            return find(position, typeNames.get(typeNames.size() - 1));
         }
         int number = token == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
-        if (number < 0 || number >= names.size()) {
+        if (number < 0 || number >= typeNames.size()) {
             throw typeMismatch("type");
         }
-        return find(position, names.get(number));
+        return find(position, typeNames.get(number));
     }
 
     private Shape find(ValuePosition position, String name) throws ValueCodecException {
@@ -296,7 +306,7 @@ final class StateReader {
             store(number, known);
         }
         if (openObjects.get(number)) {
-            lowestOpen = Math.min(lowestOpen, number);
+            lowestOpenNumber = Math.min(lowestOpenNumber, number);
         }
         ForwardReference.whenResolved(known, object -> {
             if (!position.accepts(object.getClass())) {
@@ -319,6 +329,7 @@ final class StateReader {
 
     // Unknown fields
 
+    /** Skips the current value, but records its structures and type names, because later input may refer to them. */
     void skip() throws IOException {
         int depth = 0;
         do {
@@ -334,7 +345,7 @@ final class StateReader {
                 depth--;
             } else if (token == JsonToken.FIELD_NAME && json.currentName().equals(StateWriter.TYPE)) {
                 if (json.nextToken() == JsonToken.VALUE_STRING) {
-                    names.add(json.getText());
+                    typeNames.add(json.getText());
                 }
             }
         } while (depth > 0 && json.nextToken() != null);
@@ -346,13 +357,13 @@ final class StateReader {
      */
     private @Nullable Object readSkipped(int number, int offset, ValuePosition position, @Nullable Shape shape)
             throws IOException {
-        if (!rereadSkipped.add(number)) {
+        if (!rereadNumbers.add(number)) {
             return null;
         }
         JsonParser before = json;
         int structuresBefore = structureCount;
-        long beginBefore = parserOffset;
-        int namesBefore = names.size();
+        long parserOffsetBefore = parserOffset;
+        int namesBefore = typeNames.size();
         try (JsonParser parser = factory.createParser(bytes, offset, bytes.length - offset)) {
             json = parser;
             parserOffset = offset;
@@ -369,9 +380,9 @@ final class StateReader {
             return read;
         } finally {
             json = before;
-            parserOffset = beginBefore;
+            parserOffset = parserOffsetBefore;
             structureCount = structuresBefore;
-            names.subList(namesBefore, names.size()).clear();
+            typeNames.subList(namesBefore, typeNames.size()).clear();
         }
     }
 
@@ -395,11 +406,12 @@ final class StateReader {
     /** Records that all fields of the object have been read. */
     void closeObject(int number) throws IOException {
         openObjects.clear(number);
-        if (lowestOpen == number) {
-            lowestOpen = Integer.MAX_VALUE;
+        if (lowestOpenNumber == number) {
+            lowestOpenNumber = Integer.MAX_VALUE;
         }
         ForwardReference awaited = completions.remove(number);
         if (awaited != null) {
+            // Only the event matters; the resolved value is not used.
             awaited.resolve(number);
         }
     }
@@ -409,6 +421,10 @@ final class StateReader {
         Object assemble(@Nullable Object[] parts) throws IOException;
     }
 
+    /**
+     * Creates and registers the object as soon as its parts are resolved. Returns a forward reference if they are not
+     * resolved yet.
+     */
     Object assemble(int number, Items items, Assembler assembler) throws IOException {
         ForwardReference result = new ForwardReference();
         runWhenResolved(items, () -> {
@@ -454,21 +470,22 @@ final class StateReader {
     }
 
     private static void runWhenResolved(Items items, DeferredAction action) throws IOException {
-        int[] missing = {1};
+        // The extra count is removed by the last line, so the action cannot run before all references are counted.
+        int[] unresolvedCount = {1};
         DeferredAction arrived = () -> {
-            if (--missing[0] == 0) {
+            if (--unresolvedCount[0] == 0) {
                 action.run();
             }
         };
         if (items.awaited() != null) {
-            missing[0]++;
+            unresolvedCount[0]++;
             items.awaited().whenResolved(object -> arrived.run());
         }
         @Nullable Object[] parts = items.parts();
         for (int i = 0; i < parts.length; i++) {
             if (parts[i] instanceof ForwardReference reference) {
                 int index = i;
-                missing[0]++;
+                unresolvedCount[0]++;
                 reference.whenResolved(object -> {
                     parts[index] = object;
                     arrived.run();

@@ -12,9 +12,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one serialized message. JSON objects and arrays are numbered in the order in which they start. An object that
- * was already written is replaced by a reference to its number. Member names that start with a dot are reserved for the
+ * Writes one list of values as JSON for {@link StateFormat}; {@link StateReader} reads the output. JSON objects and
+ * arrays, together called <em>structures</em>, are numbered in the order in which they start. A Java object that was
+ * already written is replaced by a reference to its number. Member names that start with a dot are reserved for the
  * format; no Java field can have such a name. An instance is used by one thread.
+ *
+ * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
+ * type. A {@linkplain Shape shape} writes and reads the instances of one class. In names, "error" means any
+ * {@code Throwable}.
  */
 final class StateWriter {
 
@@ -42,7 +47,7 @@ final class StateWriter {
     private final List<ReadCost> readCosts = new ArrayList<>();
     private int structureCount;
     private final Map<Object, Integer> numbersByObject = new IdentityHashMap<>(4);
-    private final Map<String, Integer> names = new HashMap<>();
+    private final Map<String, Integer> typeNameIndexes = new HashMap<>();
 
     /** Whether the current field is restricted, see {@link AllowedClasses}. */
     private boolean restricted;
@@ -76,6 +81,7 @@ final class StateWriter {
         return errors;
     }
 
+    /** Returns whether the current value is inside an exception. */
     boolean isInError() {
         return errorDepth > 0;
     }
@@ -88,6 +94,10 @@ final class StateWriter {
         allowed.require(position, type, restricted);
     }
 
+    /**
+     * Throws for a Spring bean inside an exception, so that the next attempt to write omits the field that holds the
+     * bean.
+     */
     void rejectBean(@Nullable Object value) throws ValueCodecException {
         if (isInError() && value != null && isBean.test(value)) {
             throw new ValueCodecException("is a bean");
@@ -103,10 +113,11 @@ final class StateWriter {
      * exact result.
      */
     boolean mayBeTooExpensive(int length) {
-        DecodingBudget half = new DecodingBudget(allowed, length, 2);
+        // Half of the budget leaves a margin for the work that the estimate does not cover.
+        DecodingBudget halfBudget = new DecodingBudget(allowed, length, 2);
         try {
             for (ReadCost cost : readCosts) {
-                cost.charge(half);
+                cost.charge(halfBudget);
             }
             return false;
         } catch (ValueCodecException | RuntimeException | StackOverflowError e) {
@@ -164,9 +175,9 @@ final class StateWriter {
         if (shape.hasIdentity() || shape.hasMembers()) {
             rejectBean(value);
         }
-        int isError = 0;
+        int errorDepthIncrement = 0;
         if (value instanceof Throwable error) {
-            isError = 1;
+            errorDepthIncrement = 1;
             if (plan.messageMode(error) == ExceptionWritePlan.MessageMode.TEXT_ONLY) {
                 shape = position.textOnlyShape(error.getClass());
             }
@@ -177,17 +188,17 @@ final class StateWriter {
             require(position, shape.type());
         }
         // A new object is registered under the number of the structure that starts next.
-        Integer earlier = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
-        if (earlier != null) {
-            writeReference(earlier, shape, isTypeImplied);
+        Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
+        if (earlierNumber != null) {
+            writeReference(earlierNumber, shape, isTypeImplied);
         } else if (shape.hasMembers()) {
             startObject();
             if (!isTypeImplied) {
                 writeType(shape);
             }
-            errorDepth += isError;
+            errorDepth += errorDepthIncrement;
             shape.write(this, value);
-            errorDepth -= isError;
+            errorDepth -= errorDepthIncrement;
             json.writeEndObject();
         } else if (isTypeImplied) {
             shape.write(this, value);
@@ -211,7 +222,7 @@ final class StateWriter {
 
     /** Writes the type name in full the first time, and as an index afterwards. */
     private void writeType(Shape shape) throws IOException {
-        Integer number = names.putIfAbsent(shape.name(), names.size());
+        Integer number = typeNameIndexes.putIfAbsent(shape.name(), typeNameIndexes.size());
         if (number == null) {
             json.writeStringField(TYPE, shape.name());
         } else {

@@ -7,19 +7,20 @@ import org.hatask.RemoteTaskException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes an exception that cannot be recreated on the reading node. The exception is read as a {@link
- * RemoteTaskException} with the original class name, message and cause.
+ * Serializes an exception that cannot be recreated on the reading node, because that node lacks the class or because
+ * the copy's {@code getMessage} would throw. The exception is read as a {@link RemoteTaskException} with the original
+ * class name, message and cause.
  */
 final class TextOnlyExceptionShape extends Shape {
 
     /** Appended to the name of a class that must not be instantiated. No real class has such a name. */
     static final String TEXT_ONLY = "-text";
 
-    private final ValuePosition errors;
+    private final ValuePosition throwablePosition;
 
     TextOnlyExceptionShape(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
-        this.errors = shapes.position(Throwable.class);
+        this.throwablePosition = shapes.position(Throwable.class);
     }
 
     @Override
@@ -36,7 +37,7 @@ final class TextOnlyExceptionShape extends Shape {
         out.json().writeString(ExceptionWritePlan.messageOrNull(error));
         out.json().writeEndArray();
         out.json().writeFieldName(ThrowableShape.CAUSE);
-        out.writeValue(errors, ThrowableAccess.cause(error));
+        out.writeValue(throwablePosition, ThrowableAccess.cause(error));
     }
 
     @Override
@@ -50,7 +51,7 @@ final class TextOnlyExceptionShape extends Shape {
             if (member.equals(ThrowableShape.ARGUMENTS)) {
                 message = firstText(in);
             } else if (member.equals(ThrowableShape.CAUSE)) {
-                cause = in.readValue(errors) instanceof Throwable read ? read : null;
+                cause = in.readValue(throwablePosition) instanceof Throwable read ? read : null;
             } else {
                 in.skip();
             }

@@ -11,8 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and sets the state that the JDK stores in an exception, bypassing overriding methods. An overridden getter may
- * add text that the copy would add again. In addition, library code must not run on untrusted input.
+ * Reads and sets the state that the JDK stores in an exception, bypassing overriding methods. For example, an
+ * overriding {@code getMessage} may add a prefix, which the deserialized exception would add a second time. In
+ * addition, the input may name an exception class of any library, whose code must not run on untrusted data.
  */
 final class ThrowableAccess {
 

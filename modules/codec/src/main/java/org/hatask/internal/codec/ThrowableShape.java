@@ -20,24 +20,26 @@ final class ThrowableShape extends Shape {
     static final String ARGUMENTS = ".with";
 
     static final String CAUSE = ".cause";
+    /** The JSON member for {@link SQLException#getNextException}. */
     private static final String NEXT = ".next";
+
     private static final String SUPPRESSED = ".suppressed";
     private static final String TRACE = ".trace";
 
     private final List<StateField> fields;
     private final ExceptionConstructor jdkConstructor;
-    private final ValuePosition[] parameters;
-    private final ValuePosition errors;
-    private final ValuePosition frames;
+    private final ValuePosition[] parameterPositions;
+    private final ValuePosition throwablePosition;
+    private final ValuePosition framePosition;
     private final SerializationConstructor constructor;
 
     ThrowableShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
         this.jdkConstructor = ExceptionConstructor.of(type.raw());
-        this.parameters =
+        this.parameterPositions =
                 jdkConstructor.parameters().stream().map(shapes::position).toArray(ValuePosition[]::new);
-        this.errors = shapes.position(Throwable.class);
-        this.frames = shapes.position(Object.class);
+        this.throwablePosition = shapes.position(Throwable.class);
+        this.framePosition = shapes.position(Object.class);
         this.fields = new ArrayList<>(publicJdkFields(type.raw(), shapes));
         fields.addAll(StateField.of(type, shapes));
         this.constructor = new SerializationConstructor(type.raw(), jdkConstructor.type(), jdkConstructor.parameters());
@@ -48,7 +50,7 @@ final class ThrowableShape extends Shape {
      * inaccessible state.
      */
     private List<StateField> publicJdkFields(Class<?> type, Shapes shapes) throws ValueCodecException {
-        List<StateField> open = new ArrayList<>();
+        List<StateField> publicFields = new ArrayList<>();
         for (Class<?> each = type; each != jdkConstructor.type(); each = each.getSuperclass()) {
             if (ExceptionConstructor.hasInaccessibleState(each)) {
                 throw new ValueCodecException(
@@ -56,11 +58,11 @@ final class ThrowableShape extends Shape {
             }
             for (Field field : JdkTypes.isJdkClass(each) ? each.getDeclaredFields() : new Field[0]) {
                 if (StateField.isState(field)) {
-                    open.add(StateField.of(field, shapes));
+                    publicFields.add(StateField.of(field, shapes));
                 }
             }
         }
-        return open;
+        return publicFields;
     }
 
     @Override
@@ -80,25 +82,25 @@ final class ThrowableShape extends Shape {
         out.json().writeFieldName(ARGUMENTS);
         @Nullable Object[] arguments = jdkConstructor.extractor().extract(error);
         if (out.plan().messageMode(error) == ExceptionWritePlan.MessageMode.COMPUTED
-                && parameters[0].accepts(String.class)) {
+                && parameterPositions[0].accepts(String.class)) {
             arguments[0] = ExceptionWritePlan.messageOrNull(error);
         }
-        out.writeItems(arguments, parameters);
+        out.writeItems(arguments, parameterPositions);
         Throwable cause = ThrowableAccess.cause(error);
         if (cause != null) {
             out.json().writeFieldName(CAUSE);
-            out.writeValue(errors, cause);
+            out.writeValue(throwablePosition, cause);
         }
         if (error instanceof SQLException sql && sql.getNextException() != null) {
             out.json().writeFieldName(NEXT);
-            out.writeValue(errors, sql.getNextException());
+            out.writeValue(throwablePosition, sql.getNextException());
         }
         if (error.getSuppressed().length > 0) {
             out.json().writeFieldName(SUPPRESSED);
-            out.writeItems(error.getSuppressed(), errors);
+            out.writeItems(error.getSuppressed(), throwablePosition);
         }
         out.json().writeFieldName(TRACE);
-        out.writeItems(StackTraceCodec.toItems(error), frames);
+        out.writeItems(StackTraceCodec.toItems(error), framePosition);
         StateField.writeAll(out, fields, error);
     }
 
@@ -109,7 +111,7 @@ final class ThrowableShape extends Shape {
         if (!ARGUMENTS.equals(json.currentName())) {
             throw in.typeMismatch(type().getName());
         }
-        @Nullable Object[] arguments = items(in, parameters);
+        @Nullable Object[] arguments = readArray(in, parameterPositions);
         long characters = 0;
         for (Object argument : arguments) {
             // The constructor may copy or print the argument.
@@ -125,7 +127,7 @@ final class ThrowableShape extends Shape {
                 case CAUSE -> {
                     json.nextToken();
                     ForwardReference.whenResolved(
-                            in.readValue(errors), cause -> ThrowableAccess.setCause(error, cause));
+                            in.readValue(throwablePosition), cause -> ThrowableAccess.setCause(error, cause));
                 }
                 case NEXT -> {
                     if (hasNext) {
@@ -134,15 +136,17 @@ final class ThrowableShape extends Shape {
                     }
                     hasNext = true;
                     json.nextToken();
-                    ForwardReference.whenResolved(in.readValue(errors), next -> ThrowableAccess.setNext(error, next));
+                    ForwardReference.whenResolved(
+                            in.readValue(throwablePosition), next -> ThrowableAccess.setNext(error, next));
                 }
                 case SUPPRESSED -> {
-                    for (Object each : items(in, errors)) {
+                    for (Object each : readArray(in, throwablePosition)) {
                         ForwardReference.whenResolved(each, suppressed -> error.addSuppressed((Throwable) suppressed));
                     }
                 }
                 case TRACE ->
-                    ThrowableAccess.setTrace(error, StackTraceCodec.fromItems(items(in, frames), in.origin()));
+                    ThrowableAccess.setTrace(
+                            error, StackTraceCodec.fromItems(readArray(in, framePosition), in.origin()));
                 default -> {
                     json.nextToken();
                     in.skip();
@@ -154,7 +158,7 @@ final class ThrowableShape extends Shape {
         return error;
     }
 
-    private @Nullable Object[] items(StateReader in, ValuePosition... positions) throws IOException {
+    private @Nullable Object[] readArray(StateReader in, ValuePosition... positions) throws IOException {
         in.json().nextToken();
         in.startArray(type().getName());
         return in.readItems(false, positions).parts();

@@ -5,7 +5,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown if a value cannot be serialized or deserialized. The message starts with the path to the part of the value
- * that failed.
+ * that failed, such as {@code order.items[3]}. The reason continues that sentence, for example with "is a bean". The
+ * path grows while this exception propagates to the outer values.
+ *
+ * <p>If the failed part is inside an exception that is being serialized, this class also records the fields that
+ * {@link ExceptionWritePlan} can omit.
  */
 public final class ValueCodecException extends IOException {
 
@@ -15,7 +19,9 @@ public final class ValueCodecException extends IOException {
     /** The innermost field on the path, if that field is within an exception. */
     private transient @Nullable StateField innermostField;
 
-    /** The innermost field on the path that an exception declares. */
+    /**
+     * The innermost field on the path that the serialized exception itself declares, as opposed to an object inside it.
+     */
     private transient @Nullable StateField exceptionField;
 
     ValueCodecException(String reason) {

@@ -9,14 +9,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * A position that holds a value of a declared type: a parameter, a result, a field or an element of a container. Caches
- * the {@linkplain Shape shapes}, which write and read the values at this position. Thread-safe.
+ * A place that holds a value of a declared type: a parameter, a result, a field or an element of a container. All
+ * places with the same declared type share one instance. Caches the {@linkplain Shape shapes}, which write and read the
+ * values at this position: one for each class that occurs there. Thread-safe.
  */
 final class ValuePosition {
 
     private final DeclaredType declared;
     private final Shapes shapes;
-    private final Map<Class<?>, Shape> byClass = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Shape> shapesByClass = new ConcurrentHashMap<>();
     private volatile @Nullable Shape expectedShape;
     private volatile boolean isExpectedResolved;
 
@@ -44,10 +45,10 @@ final class ValuePosition {
 
     /** Returns the shape for instances of this class. */
     Shape shape(Class<?> type) throws ValueCodecException {
-        Shape shape = byClass.get(type);
+        Shape shape = shapesByClass.get(type);
         if (shape == null) {
             shape = shapes.selectShape(this, type);
-            byClass.put(type, shape);
+            shapesByClass.put(type, shape);
         }
         return shape;
     }

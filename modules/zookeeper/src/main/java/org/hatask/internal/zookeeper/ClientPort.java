@@ -22,18 +22,19 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the client port of an embedded server, and authenticates every connection before ZooKeeper processes its packets. ACLs are
- * not enough: ZooKeeper computes a session's password from the session's id, and disconnects a session's owner even for a wrong
- * password.
+ * Serves the client port of a ZooKeeper server that is embedded in this process, and authenticates every connection
+ * before ZooKeeper processes its packets. ACLs are not enough: ZooKeeper computes a session's password from the
+ * session's id, and disconnects a session's owner even if another client tries to resume the session with a wrong
+ * password. Any client could otherwise disconnect the master.
  *
- * <p>A session password can have any length, and clients return the password unchanged when they reconnect. This class appends a proof
- * of the cluster's key to the password:
+ * <p>A session password can have any length, and clients return the password unchanged when they reconnect. This class
+ * appends a <em>proof</em> to the password, a value that {@link ServerLogin} derives from the cluster's secret key:
  *
  * <ul>
  *   <li>A node sends {@link ServerLogin#nodePassword()} in its first packet and is admitted at once.
  *   <li>Any other client, such as {@code zkCli.sh}, is a guest. A guest can resume only its own session, and each of its requests
  *       fails with {@code NoAuth} until the guest sends {@code ha.zookeeper.auth}.
- *   <li>Any other input, including a four-letter command, closes the connection.
+ *   <li>Any other input, including an admin command such as {@code ruok}, closes the connection.
  * </ul>
  */
 final class ClientPort extends NIOServerCnxnFactory {
@@ -149,11 +150,13 @@ final class ClientPort extends NIOServerCnxnFactory {
         private void checkConnectRequest() {
             byte[] password = password(incomingBuffer, REQUEST_SESSION_ID);
             long sessionId = incomingBuffer.getLong(REQUEST_SESSION_ID);
+            // Session id 0 requests a new session; any other id resumes one.
             if (login.isNodePassword(password)) {
                 markAuthenticated(this);
             } else if (sessionId == 0 ? !tryCountGuestSession() : !login.isGuestPassword(password, sessionId)) {
                 throw new IllegalArgumentException("Refused a client that has no proof of the cluster's key");
             }
+            // Remove the proof, because ZooKeeper accepts only its own part of the password.
             incomingBuffer = withProof(incomingBuffer, REQUEST_SESSION_ID, new byte[0]);
         }
 

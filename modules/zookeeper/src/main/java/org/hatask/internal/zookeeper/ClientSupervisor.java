@@ -24,8 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the ZooKeeper handles of one Curator client and supervises their threads, which do not pause while the heap is exhausted. A
- * handle is one {@link ZooKeeper} object. Each handle has one session, a send thread and an event thread.
+ * Detects and repairs a ZooKeeper client whose threads were damaged by an {@code OutOfMemoryError}. The engine's own
+ * threads pause while the heap is exhausted (see {@link HeapGuard}), but ZooKeeper's and Curator's threads do not.
+ *
+ * <p>To find those threads, this class creates the handles of one Curator client. A <em>handle</em> is one
+ * {@link ZooKeeper} object, with one session, a send thread and an event thread. The engine's supervisor calls
+ * {@link #check} once a second:
  *
  * <ul>
  *   <li>If a thread of the handle has died, this class expires the session, and Curator opens a new one.
@@ -40,32 +44,33 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
 
     private static final Logger log = LoggerFactory.getLogger(ClientSupervisor.class);
 
-    private final BiFunction<String, Integer, HostProvider> hosts;
+    private final BiFunction<String, Integer, HostProvider> hostProviderFactory;
     private final @Nullable ServerLogin login;
 
     private volatile @Nullable Handle handle;
     /** Whether the handle has lost a connection and Curator has not reported a new one since. */
     private volatile boolean awaitsCuratorReconnect;
 
-    private final RepairTimer repair = new RepairTimer();
+    private final RepairTimer repairTimer = new RepairTimer();
     private @Nullable Handle lastCheckedHandle;
     private int overdueChecks;
 
     /**
      * Creates a supervisor for one Curator client.
      *
-     * @param hosts chooses the servers for a connect string and a session timeout in milliseconds
+     * @param hostProviderFactory chooses the servers for a connect string and a session timeout in milliseconds
      * @param login the credentials for embedded servers, or null
      */
-    ClientSupervisor(BiFunction<String, Integer, HostProvider> hosts, @Nullable ServerLogin login) {
+    ClientSupervisor(BiFunction<String, Integer, HostProvider> hostProviderFactory, @Nullable ServerLogin login) {
         this.login = login;
-        this.hosts = hosts;
+        this.hostProviderFactory = hostProviderFactory;
     }
 
     @Override
-    public ZooKeeper newZooKeeper(String connectString, int sessionTimeout, Watcher curator, boolean canBeReadOnly)
+    public ZooKeeper newZooKeeper(
+            String connectString, int sessionTimeout, Watcher curatorWatcher, boolean canBeReadOnly)
             throws IOException {
-        Handle created = new Handle(curator, hosts.apply(connectString, sessionTimeout));
+        Handle created = new Handle(curatorWatcher, hostProviderFactory.apply(connectString, sessionTimeout));
         ZooKeeper zooKeeper = login == null
                 ? new ZooKeeper(connectString, sessionTimeout, created, canBeReadOnly, created)
                 : new ZooKeeper(
@@ -91,7 +96,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         }
         if (hasDied(current.sendThread) || hasDied(current.eventThread)) {
             expire(current, zooKeeper);
-        } else if (repair.isDue()) {
+        } else if (repairTimer.isDue()) {
             reconnect(zooKeeper);
         }
         // A working Curator replaces a closed handle and reports a new connection at once, without a server.
@@ -138,7 +143,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
     /** Finds the two threads of a handle through the callbacks that they run. */
     private final class Handle implements Watcher, HostProvider {
 
-        private final Watcher curator;
+        private final Watcher curatorWatcher;
         private final HostProvider servers;
 
         private volatile @Nullable ZooKeeper zooKeeper;
@@ -148,8 +153,8 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
         /** Tracked from the events, because the handle's own state stays CONNECTED during the lookup of the next server. */
         private volatile boolean connected;
 
-        Handle(Watcher curator, HostProvider servers) {
-            this.curator = curator;
+        Handle(Watcher curatorWatcher, HostProvider servers) {
+            this.curatorWatcher = curatorWatcher;
             this.servers = servers;
         }
 
@@ -176,7 +181,7 @@ final class ClientSupervisor implements ZookeeperFactory, ConnectionStateListene
                     awaitsCuratorReconnect = true;
                 }
             }
-            curator.process(event);
+            curatorWatcher.process(event);
             if (state == KeeperState.Expired || state == KeeperState.Closed || state == KeeperState.AuthFailed) {
                 finalEventDelivered = true;
             }

@@ -14,7 +14,10 @@ import org.hatask.internal.coordination.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link LocalCopy} with a {@link CuratorCache}. The callbacks run on the coordination loop. */
+/**
+ * Keeps an in-memory copy of one znode, or of the znodes below it, up to date with a {@link CuratorCache}. The
+ * callbacks run on the coordination loop, the single thread that runs the coordination work of a node.
+ */
 final class CuratorLocalCopy implements LocalCopy {
 
     private static final Logger log = LoggerFactory.getLogger(CuratorLocalCopy.class);
@@ -60,8 +63,8 @@ final class CuratorLocalCopy implements LocalCopy {
     }
 
     @Override
-    public Optional<StoreRecord> get(String wanted) {
-        return cache.get(wanted).map(CuratorLocalCopy::toRecord);
+    public Optional<StoreRecord> get(String recordPath) {
+        return cache.get(recordPath).map(CuratorLocalCopy::toRecord);
     }
 
     @Override

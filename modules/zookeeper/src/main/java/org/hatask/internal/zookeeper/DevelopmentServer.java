@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts the development ZooKeeper server, which listens on loopback and is shared by all nodes of a machine. The process that holds
- * the lock on the data directory hosts the server. The other processes are clients and poll for the lock. When the hosting process
- * dies, the operating system releases the lock. The next process then serves the same data on the same port, so sessions continue.
+ * Hosts a ZooKeeper server for development, so that an application runs without an installed ZooKeeper. The server
+ * listens on loopback and is shared by all nodes of a machine. The process that holds the lock on the data directory
+ * hosts the server. The other processes are clients and poll for the lock. When the hosting process dies, the operating
+ * system releases the lock. The next process then serves the same data on the same port, so sessions continue.
  *
  * <p>If another program uses the port, this node connects to that program.
  */
@@ -39,7 +40,7 @@ public final class DevelopmentServer extends HostedServer {
     private final Duration tick;
     private final ServerLogin login;
 
-    private @Nullable FileChannel channel;
+    private @Nullable FileChannel lockChannel;
     private @Nullable String lastLoggedStatus;
     private boolean reservedInProcess;
 
@@ -84,7 +85,7 @@ public final class DevelopmentServer extends HostedServer {
         if (!RESERVED_IN_PROCESS.add(lockFile)) {
             if (statusChanged("other context")) {
                 log.info(
-                        "The ZooKeeper server at {} is hosted by another application context of this process",
+                        "The embedded ZooKeeper server at {} is hosted by another application context of this process",
                         connectString());
             }
             return null;
@@ -93,7 +94,7 @@ public final class DevelopmentServer extends HostedServer {
         try {
             Files.createDirectories(dataDir);
             FileChannel opened = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            channel = opened;
+            lockChannel = opened;
             if (opened.tryLock() != null) {
                 return host();
             }
@@ -116,8 +117,8 @@ public final class DevelopmentServer extends HostedServer {
         if (!isPortFree()) {
             if (statusChanged("port in use")) {
                 log.info(
-                        "The ZooKeeper server at {} is not hosted here, because another program uses its port. This node connects to that program. If it refuses"
-                                + " access, it belongs to another user or data directory: set ha.zookeeper.embedded.port to a free port",
+                        "The ZooKeeper server at {} was not started by this process, because another program uses its port. This node uses that program as its ZooKeeper server."
+                                + " If access is refused, that server was probably started by another user or with another data directory: set ha.zookeeper.embedded.port to a free port",
                         connectString());
             }
             return null;
@@ -154,8 +155,8 @@ public final class DevelopmentServer extends HostedServer {
 
     @Override
     void release() {
-        FileChannel held = channel;
-        channel = null;
+        FileChannel held = lockChannel;
+        lockChannel = null;
         if (held != null) {
             try {
                 held.close();

@@ -21,7 +21,11 @@ import org.hatask.internal.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one ZooKeeper server inside this process, and provides the configuration that all embedded servers share. */
+/**
+ * Runs one ZooKeeper server inside this process, and provides the configuration that all embedded servers share.
+ * {@link HostedServer} decides when to start and stop the server. A <em>tick</em> is ZooKeeper's basic time unit, and a
+ * <em>peer</em> is a server that replicates its data with other servers.
+ */
 final class EmbeddedZooKeeper implements AutoCloseable {
 
     private static final Duration INIT_LIMIT = Duration.ofSeconds(10);
@@ -29,15 +33,18 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     private static final Duration MAX_SESSION = Duration.ofMinutes(2);
     private static final Duration MIN_TICK = Duration.ofMillis(50);
 
-    /** Sessions expire only at multiples of the tick, and confirming a lease takes one tick, so a session must span several ticks. */
+    /**
+     * Sessions expire only at multiples of the tick, and confirming a {@link SessionLease} takes one tick, so a session
+     * must span several ticks.
+     */
     private static final int TICKS_PER_SESSION = 10;
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
 
-    private final Runnable stop;
+    private final Runnable stopAction;
 
-    private EmbeddedZooKeeper(Runnable stop) {
-        this.stop = stop;
+    private EmbeddedZooKeeper(Runnable stopAction) {
+        this.stopAction = stopAction;
     }
 
     /**
@@ -79,32 +86,36 @@ final class EmbeddedZooKeeper implements AutoCloseable {
      * process.
      *
      * @param configuration the server's properties, without a client port
-     * @param clients serves the client port; not yet configured
+     * @param connectionFactory serves the client port; not yet configured
      */
-    static EmbeddedZooKeeper start(Properties configuration, InetSocketAddress address, ServerCnxnFactory clients)
-            throws Exception {
+    static EmbeddedZooKeeper start(
+            Properties configuration, InetSocketAddress address, ServerCnxnFactory connectionFactory) throws Exception {
         createOwnerOnlyDirectory(Path.of(configuration.getProperty("dataDir")));
         QuorumPeerConfig config = new QuorumPeerConfig();
         config.parseProperties(configuration);
+        // By default, ZooKeeper exits the JVM after a fatal error, which would also stop the application.
         ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
-        DatadirCleanupManager purge = new DatadirCleanupManager(
+        DatadirCleanupManager snapshotCleaner = new DatadirCleanupManager(
                 config.getDataDir(), config.getDataLogDir(), config.getSnapRetainCount(), config.getPurgeInterval());
         try {
             // No limit per address: on loopback, an unauthorized client has the same address as the node.
-            clients.configure(address, 0);
-            Runnable stop = config.isDistributed() ? startPeer(config, clients) : startStandalone(config, clients);
-            purge.start();
+            connectionFactory.configure(address, 0);
+            Runnable stopAction = config.isDistributed()
+                    ? startPeer(config, connectionFactory)
+                    : startStandalone(config, connectionFactory);
+            snapshotCleaner.start();
             return new EmbeddedZooKeeper(() -> {
-                purge.shutdown();
-                stop.run();
+                snapshotCleaner.shutdown();
+                stopAction.run();
             });
         } catch (Exception e) {
-            clients.shutdown();
+            connectionFactory.shutdown();
             throw e;
         }
     }
 
-    private static Runnable startStandalone(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+    private static Runnable startStandalone(QuorumPeerConfig config, ServerCnxnFactory connectionFactory)
+            throws Exception {
         FileTxnSnapLog files = new FileTxnSnapLog(config.getDataLogDir(), config.getDataDir());
         ZooKeeperServer server = new ZooKeeperServer(
                 files,
@@ -114,9 +125,9 @@ final class EmbeddedZooKeeper implements AutoCloseable {
                 -1,
                 null,
                 "");
-        clients.startup(server);
+        connectionFactory.startup(server);
         return () -> {
-            clients.shutdown();
+            connectionFactory.shutdown();
             try {
                 files.close();
             } catch (IOException e) {
@@ -128,7 +139,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         };
     }
 
-    private static Runnable startPeer(QuorumPeerConfig config, ServerCnxnFactory clients) throws Exception {
+    private static Runnable startPeer(QuorumPeerConfig config, ServerCnxnFactory connectionFactory) throws Exception {
         CompletableFuture<Boolean> started = new CompletableFuture<>();
         QuorumPeerMain main = new QuorumPeerMain() {
             @Override
@@ -136,7 +147,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
                 return new QuorumPeer() {
                     @Override
                     public synchronized void start() {
-                        setCnxnFactory(clients);
+                        setCnxnFactory(connectionFactory);
                         super.start();
                         started.complete(true);
                     }
@@ -178,6 +189,6 @@ final class EmbeddedZooKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        stop.run();
+        stopAction.run();
     }
 }

@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts this node's peer of the embedded ensemble. An ensemble is a group of ZooKeeper servers that replicate the same data, and a peer is
- * one of these servers. Does nothing on a node that is not listed in the ensemble. The peer starts in the background and retries without
- * limit, because the other peers may start later. The data is kept across restarts.
+ * Runs a ZooKeeper server inside this node, so that a cluster needs no separate ZooKeeper installation. The servers of
+ * several nodes replicate the same data and form an <em>ensemble</em>, in which each server is a <em>peer</em>. Does
+ * nothing on a node that is not listed in the ensemble. The peer starts in the background and retries without limit,
+ * because the other peers may start later. The data is kept across restarts.
  *
  * <p>The ensemble stays available while more than half of its peers are running.
  */
@@ -56,13 +57,13 @@ public final class EnsemblePeer extends HostedServer {
     @Override
     public void start() {
         ownPeer.ifPresent(peer -> {
-            prepare(peer);
+            prepareDataDirectory(peer);
             super.start();
         });
     }
 
     /** Creates the data directory, and writes or checks the file {@code myid}, from which ZooKeeper reads the peer's number. */
-    private void prepare(EnsembleSettings.Peer peer) {
+    private void prepareDataDirectory(EnsembleSettings.Peer peer) {
         Path data = dataDir.resolve("data");
         Path myid = data.resolve("myid");
         String number = Integer.toString(peer.number());

@@ -11,8 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes an embedded ensemble, in which each listed node hosts one peer. The list must have the same order on every node, because a
- * peer's number is its position in the list.
+ * Describes an embedded ensemble: a group of ZooKeeper servers, called peers, that run inside the listed nodes and
+ * replicate the same data. The list must have the same order on every node, because a peer's number is its position in
+ * the list.
  *
  * @param peers the peers, in the configured order
  * @param remoteClients whether the client ports listen at the listed hosts; otherwise they listen on loopback
@@ -146,7 +147,7 @@ public record EnsembleSettings(List<Peer> peers, boolean remoteClients) {
         return reachable;
     }
 
-    /** Returns all peers as they are listed, with their client ports. */
+    /** Returns all peers as they are listed, with their client ports, including peers that this node cannot reach. */
     public String servers() {
         return peers.stream().map(peer -> peer.host() + ":" + peer.clientPort()).collect(Collectors.joining(","));
     }

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. The thread
- * {@code ha-zookeeper-server} owns the state, including that of the subclasses.
+ * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. A start
+ * can fail for a while, for example because the port is in use. The thread {@code ha-zookeeper-server} owns the state,
+ * including that of the subclasses.
  */
 public abstract sealed class HostedServer implements AutoCloseable, Supervised permits DevelopmentServer, EnsemblePeer {
 
@@ -17,7 +18,7 @@ public abstract sealed class HostedServer implements AutoCloseable, Supervised p
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     private final SingleThreadLoop thread = new SingleThreadLoop("ha-zookeeper-server");
-    private final RepairTimer repair = new RepairTimer();
+    private final RepairTimer repairTimer = new RepairTimer();
     private final Duration retryDelay;
     private volatile @Nullable EmbeddedZooKeeper server;
     private boolean closed;
@@ -52,10 +53,13 @@ public abstract sealed class HostedServer implements AutoCloseable, Supervised p
         return server != null;
     }
 
-    /** Restarts the server after the heap was exhausted, because the server does not replace a thread that has died. */
+    /**
+     * Restarts the server after the heap was exhausted. An {@code OutOfMemoryError} may have killed one of the server's
+     * threads, and ZooKeeper does not replace them.
+     */
     @Override
     public @Nullable String check() {
-        if (repair.isDue()) {
+        if (repairTimer.isDue()) {
             thread.execute(this::restart);
         }
         return thread.check();

@@ -8,18 +8,19 @@ import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds login sections to the JVM-wide JAAS configuration, from which ZooKeeper reads its credentials. Lookups of all other sections
- * are delegated to the application's configuration. Thread-safe.
+ * Adds login sections to the JVM-wide JAAS configuration, from which embedded ZooKeeper servers read the credentials
+ * for logging in to each other (see {@link ServerLogin}). A JVM has only one such configuration, and the application
+ * may use it too. Lookups of all other sections are delegated to the application's configuration. Thread-safe.
  */
 final class JaasSections extends Configuration {
 
     private static final Map<String, AppConfigurationEntry> SECTIONS = new ConcurrentHashMap<>();
 
     /** The configuration that was installed before this one, or null if there was none. */
-    private final @Nullable Configuration application;
+    private final @Nullable Configuration applicationConfiguration;
 
-    private JaasSections(@Nullable Configuration application) {
-        this.application = application;
+    private JaasSections(@Nullable Configuration applicationConfiguration) {
+        this.applicationConfiguration = applicationConfiguration;
     }
 
     static synchronized void add(String name, AppConfigurationEntry entry) {
@@ -40,18 +41,18 @@ final class JaasSections extends Configuration {
 
     @Override
     public AppConfigurationEntry @Nullable [] getAppConfigurationEntry(String name) {
-        AppConfigurationEntry own = SECTIONS.get(name);
-        if (own != null) {
-            return new AppConfigurationEntry[] {own};
+        AppConfigurationEntry ownEntry = SECTIONS.get(name);
+        if (ownEntry != null) {
+            return new AppConfigurationEntry[] {ownEntry};
         }
-        Configuration other = application != null ? application : file();
-        return other == null ? null : other.getAppConfigurationEntry(name);
+        Configuration delegate = applicationConfiguration != null ? applicationConfiguration : loadJaasFile();
+        return delegate == null ? null : delegate.getAppConfigurationEntry(name);
     }
 
     /**
      * Loads the JAAS file, which the application may have configured after this class was installed. Returns null if there is none.
      */
-    private static @Nullable Configuration file() {
+    private static @Nullable Configuration loadJaasFile() {
         try {
             return Configuration.getInstance("JavaLoginConfig", null);
         } catch (NoSuchAlgorithmException | SecurityException e) {
@@ -61,8 +62,8 @@ final class JaasSections extends Configuration {
 
     @Override
     public void refresh() {
-        if (application != null) {
-            application.refresh();
+        if (applicationConfiguration != null) {
+            applicationConfiguration.refresh();
         }
     }
 }

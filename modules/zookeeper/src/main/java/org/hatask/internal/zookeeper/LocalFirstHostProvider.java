@@ -10,12 +10,12 @@ import org.apache.zookeeper.client.HostProvider;
 /**
  * Connects a node to the ZooKeeper server in its own process, and falls back to other servers only after a delay.
  *
- * <p>By default, ZooKeeper's client picks any server, and waits up to a second before trying the next one when that server dies. If
- * the master's process dies, its embedded server dies too. Nodes that were connected to that server could then neither confirm the
- * failure nor take over during that second.
+ * <p>By default, ZooKeeper's client picks any server, and waits up to a second before trying the next one when that
+ * server dies. If the master's process dies, its embedded server dies too. Nodes that were connected to that server
+ * could then neither confirm the failure nor take over during that second.
  *
- * <p>No server responds while the ensemble elects a leader. Without the delay, a node would move to another server then and stay
- * there.
+ * <p>The delay is needed because no server responds while the ZooKeeper servers elect their own leader. Without the
+ * delay, a node would move to another server during such an election and stay there.
  *
  * <p>Used only by the client's connection thread.
  */
@@ -31,7 +31,7 @@ final class LocalFirstHostProvider implements HostProvider {
     private final Duration fallbackDelay;
     private final LongSupplier nanoTime;
     private boolean connecting;
-    private long connectingSince;
+    private long connectingSinceNanos;
 
     LocalFirstHostProvider(
             InetSocketAddress localServer, HostProvider all, Duration fallbackDelay, LongSupplier nanoTime) {
@@ -64,8 +64,8 @@ final class LocalFirstHostProvider implements HostProvider {
         long now = nanoTime.getAsLong();
         if (!connecting) {
             connecting = true;
-            connectingSince = now;
-        } else if (now - connectingSince >= fallbackDelay.toNanos()) {
+            connectingSinceNanos = now;
+        } else if (now - connectingSinceNanos >= fallbackDelay.toNanos()) {
             return allServers.next(spinDelay);
         } else {
             // A client that has never been connected does not pause between attempts by itself.

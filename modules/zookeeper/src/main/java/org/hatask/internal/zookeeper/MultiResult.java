@@ -8,7 +8,8 @@ import org.apache.zookeeper.OpResult.GetDataResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the result of a ZooKeeper {@code multi} request.
+ * Holds the result of a ZooKeeper {@code multi} request, which contains several operations: either reads, or writes
+ * that are applied all or not at all.
  *
  * @param code OK, the error of the failed operation, or a connection error
  * @param results one result per operation; empty if no response arrived

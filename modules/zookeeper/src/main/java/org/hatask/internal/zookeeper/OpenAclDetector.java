@@ -13,14 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports znodes of the cluster that other clients can access although {@code ha.zookeeper.auth} is set. This happens if the znodes
- * were created before the credentials were configured, because an existing znode keeps its ACL. Runs on the coordination loop after
- * every connect.
+ * Reports znodes of the cluster that other clients can access although {@code ha.zookeeper.auth} is set. This happens
+ * if the znodes were created before the credentials were configured, because an existing znode keeps its ACL. On
+ * embedded servers, this class also restricts ZooKeeper's built-in znodes. Runs after every connect, on the
+ * coordination loop, the single thread that runs the coordination work of a node.
  */
 final class OpenAclDetector implements Store.SessionListener {
 
     private static final Logger log = LoggerFactory.getLogger(OpenAclDetector.class);
-    private static final String PROBLEM = "acl";
+    private static final String PROBLEM_KEY = "acl";
     private static final List<String> OPEN_BY_DEFAULT = List.of("/", "/zookeeper", "/zookeeper/quota");
 
     private final ZooKeeperStore store;
@@ -44,23 +45,24 @@ final class OpenAclDetector implements Store.SessionListener {
             OPEN_BY_DEFAULT.forEach(session::restrict);
         }
         StorePaths paths = store.paths();
-        List<String> all = new ArrayList<>(paths.persistent());
-        all.remove(StorePaths.SHARED);
-        List<String> open = new ArrayList<>();
+        List<String> checkedPaths = new ArrayList<>(paths.persistent());
+        // The root that all clusters share is open on purpose.
+        checkedPaths.remove(StorePaths.SHARED);
+        List<String> openPaths = new ArrayList<>();
         // ZooKeeper responds in order, so the requests are pipelined and only the last one is awaited.
-        CompletableFuture<?> last = CompletableFuture.completedFuture(null);
-        for (String path : all) {
-            last = session.acl(path)
+        CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
+        for (String path : checkedPaths) {
+            lastRequest = session.acl(path)
                     .thenAcceptAsync(
                             acl -> {
                                 if (isOpen(acl)) {
-                                    open.add(path);
+                                    openPaths.add(path);
                                 }
                             },
                             store.loop())
                     .whenComplete(store.loop()::reportFailure);
         }
-        last.thenRunAsync(() -> report(open), store.loop()).whenComplete(store.loop()::reportFailure);
+        lastRequest.thenRunAsync(() -> report(openPaths), store.loop()).whenComplete(store.loop()::reportFailure);
     }
 
     /**
@@ -77,17 +79,17 @@ final class OpenAclDetector implements Store.SessionListener {
         return schemes.contains("world") || schemes.contains("ip") || Collections.frequency(schemes, "digest") > 1;
     }
 
-    private void report(List<String> open) {
-        if (open.isEmpty()) {
-            store.problems().clear(PROBLEM);
+    private void report(List<String> openPaths) {
+        if (openPaths.isEmpty()) {
+            store.problems().clear(PROBLEM_KEY);
             return;
         }
         String root = store.paths().root();
-        String text = "ha.zookeeper.auth is set, but the znodes " + String.join(", ", open)
+        String text = "ha.zookeeper.auth is set, but the znodes " + String.join(", ", openPaths)
                 + " are open to other clients. They were created before the property was set, or by another client. Stop all nodes of the"
                 + " cluster and delete " + root + " (deleteall " + root
                 + " in zkCli.sh); the nodes recreate it at startup";
-        if (store.problems().show(PROBLEM, text)) {
+        if (store.problems().show(PROBLEM_KEY, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }
     }

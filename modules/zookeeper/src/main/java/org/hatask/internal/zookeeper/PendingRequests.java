@@ -8,13 +8,17 @@ import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ensures that every request to ZooKeeper completes. The client normally completes each request, but not if one of its threads dies or
- * drops the callback. Coordination would then wait forever, so this class completes an overdue request with a connection loss, which
- * coordination can handle at any time. Thread-safe.
+ * Ensures that every request to ZooKeeper completes. The client normally completes each request, but not if one of its
+ * threads dies or drops the callback. This can happen after an {@code OutOfMemoryError}. The caller would then wait
+ * forever, so this class completes an overdue request with a connection loss, which every caller must handle anyway.
+ * Thread-safe.
  */
 final class PendingRequests {
 
-    /** A request is overdue after this many checks of the supervisor, which checks once a second. */
+    /**
+     * A request is overdue after this many calls of {@link #expire}, which the engine's supervisor causes once a
+     * second.
+     */
     private static final int TIMEOUT_CHECKS = 10;
 
     /** The pending requests, each with the value of {@link #checks} at the time of sending. */
@@ -60,8 +64,8 @@ final class PendingRequests {
     void expire() {
         long now = checks + 1;
         checks = now;
-        pending.forEach((request, sent) -> {
-            if (now - sent > TIMEOUT_CHECKS) {
+        pending.forEach((request, checksAtSending) -> {
+            if (now - checksAtSending > TIMEOUT_CHECKS) {
                 request.timeOut();
             }
         });

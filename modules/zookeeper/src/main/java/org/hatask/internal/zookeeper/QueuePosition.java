@@ -12,17 +12,19 @@ import org.hatask.internal.coordination.CandidateQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates whether this node's candidate is near the front of the election queue, and so may soon become master.
+ * Estimates whether this node is near the front of the election queue, and so may soon become master. Each node that
+ * wants to become master has one entry, its <em>candidate</em>, in that queue; see {@link LatchQueue}. The
+ * <em>front</em> is the first {@link CandidateQueue#FRONT_SIZE} candidates.
  *
- * <p>New candidates join at the back, so the position only improves, and by at most one for each member that leaves or each change of
- * master. This class counts those changes, and queries ZooKeeper again only when the candidate could have reached the front. A query
- * at every change would make the traffic grow with the square of the number of nodes.
+ * <p>New candidates join at the back, so the position only improves, and by at most one for each member that leaves or
+ * each change of master. This class counts those changes, and queries ZooKeeper again only when the candidate could
+ * have reached the front. A query at every change would make the traffic grow with the square of the number of nodes.
  *
- * <p>Owned by the coordination loop.
+ * <p>Owned by the coordination loop, the single thread that runs the coordination work of a node.
  */
 final class QueuePosition {
 
-    private static final String LATCH = "latch-";
+    private static final String LATCH_PREFIX = "latch-";
 
     /** The position is also refreshed periodically, because the member list does not show that a candidate has left the queue. */
     private static final int REFRESH_AFTER_SESSION_TIMEOUTS = 60;
@@ -31,8 +33,8 @@ final class QueuePosition {
     private final ClusterState state;
 
     private @Nullable String path;
-    private List<Node> members = List.of();
-    private long epoch;
+    private List<Node> lastSeenMembers = List.of();
+    private long lastSeenEpoch;
     private boolean querying;
     private boolean positionKnown;
     private boolean inFront;
@@ -91,26 +93,28 @@ final class QueuePosition {
     /** Returns the number of master changes and departed members since the previous call. */
     private int countNewChanges() {
         ClusterView view = state.view();
-        int changes = (int) (view.lastEpoch() - epoch);
-        epoch = view.lastEpoch();
-        if (members != view.members()) {
-            Set<Node> now = new HashSet<>(view.members());
-            changes +=
-                    (int) members.stream().filter(node -> !now.contains(node)).count();
-            members = view.members();
+        // The epoch increases with every new master.
+        int changes = (int) (view.lastEpoch() - lastSeenEpoch);
+        lastSeenEpoch = view.lastEpoch();
+        if (lastSeenMembers != view.members()) {
+            Set<Node> currentMembers = new HashSet<>(view.members());
+            changes += (int) lastSeenMembers.stream()
+                    .filter(node -> !currentMembers.contains(node))
+                    .count();
+            lastSeenMembers = view.members();
         }
         return changes;
     }
 
     private static int countAhead(String path, List<String> names) {
-        String own = sequenceNumber(path);
+        String ownSequenceNumber = sequenceNumber(path);
         return (int) names.stream()
-                .filter(name -> sequenceNumber(name).compareTo(own) < 0)
+                .filter(name -> sequenceNumber(name).compareTo(ownSequenceNumber) < 0)
                 .count();
     }
 
     /** Returns the part of a znode name by which the latch sorts its candidates. */
     private static String sequenceNumber(String name) {
-        return StandardLockInternalsDriver.standardFixForSorting(name, LATCH);
+        return StandardLockInternalsDriver.standardFixForSorting(name, LATCH_PREFIX);
     }
 }

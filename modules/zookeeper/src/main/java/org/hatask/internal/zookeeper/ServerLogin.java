@@ -18,8 +18,13 @@ import org.apache.zookeeper.server.auth.DigestLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the credentials that embedded servers require, from clients at the {@link ClientPort} and from peers through ZooKeeper's
- * SASL. The credentials are derived from the cluster's keys and do not reveal the keys. Immutable.
+ * Provides the credentials that embedded ZooKeeper servers require. The credentials are derived from the cluster's
+ * secret keys and do not reveal the keys. Immutable.
+ *
+ * <p>A <em>peer</em>, which is another server of the ensemble, logs in through ZooKeeper's SASL. A client logs in at
+ * the {@link ClientPort} with a <em>proof</em>: an HMAC of a fixed label, appended to the session password. A
+ * <em>guest</em> is a client without a key, such as {@code zkCli.sh}; the server gives a guest a proof for its own
+ * session only.
  */
 public final class ServerLogin {
 
@@ -29,13 +34,13 @@ public final class ServerLogin {
     static final int SESSION_PASSWORD_BYTES = 16;
 
     private static final int PROOF_BYTES = 32;
-    private static final String NODE = "ha-task node login";
-    private static final String GUEST = "ha-task guest session ";
+    private static final String NODE_LABEL = "ha-task node login";
+    private static final String GUEST_LABEL = "ha-task guest session ";
 
     private final List<byte[]> keys;
     private final byte @Nullable [] auth;
-    private final String section;
-    private final Map<String, String> options;
+    private final String jaasSection;
+    private final Map<String, String> jaasOptions;
 
     /**
      * Creates the credentials.
@@ -49,17 +54,17 @@ public final class ServerLogin {
         this.auth = auth == null ? null : auth.getBytes(StandardCharsets.UTF_8);
         Map<String, String> accounts = new HashMap<>();
         for (byte[] key : keys) {
-            accounts.put("user_" + name(key), password(key));
+            accounts.put("user_" + userName(key), password(key));
         }
-        byte[] own = keys.get(0);
-        accounts.put("username", name(own));
-        accounts.put("password", password(own));
-        this.options = Map.copyOf(accounts);
-        this.section = "HaTaskQuorum-" + name(own) + "-"
+        byte[] loginKey = keys.get(0);
+        accounts.put("username", userName(loginKey));
+        accounts.put("password", password(loginKey));
+        this.jaasOptions = Map.copyOf(accounts);
+        this.jaasSection = "HaTaskQuorum-" + userName(loginKey) + "-"
                 + Integer.toHexString(accounts.keySet().hashCode());
     }
 
-    private static String name(byte[] key) {
+    private static String userName(byte[] key) {
         return HexFormat.of().formatHex(derive(key, "ha-task quorum name")).substring(0, 16);
     }
 
@@ -77,7 +82,10 @@ public final class ServerLogin {
         }
     }
 
-    /** Returns the password with which a node opens a new session. */
+    /**
+     * Returns the password with which a node opens a new session: zeros in place of ZooKeeper's own password, followed
+     * by the proof.
+     */
     byte[] nodePassword() {
         byte[] proof = nodeProof();
         return ByteBuffer.allocate(SESSION_PASSWORD_BYTES + proof.length)
@@ -86,19 +94,19 @@ public final class ServerLogin {
     }
 
     byte[] nodeProof() {
-        return proof(NODE);
+        return proof(NODE_LABEL);
     }
 
     byte[] guestProof(long sessionId) {
-        return proof(GUEST + sessionId);
+        return proof(GUEST_LABEL + sessionId);
     }
 
     boolean isNodePassword(byte[] password) {
-        return hasProof(password, NODE);
+        return hasProof(password, NODE_LABEL);
     }
 
     boolean isGuestPassword(byte[] password, long sessionId) {
-        return hasProof(password, GUEST + sessionId);
+        return hasProof(password, GUEST_LABEL + sessionId);
     }
 
     boolean isAuth(byte[] presented) {
@@ -140,12 +148,13 @@ public final class ServerLogin {
         // password is derived from a key and cannot be guessed.
         configuration.setProperty(FIPS, "false");
         JaasSections.add(
-                section,
-                new AppConfigurationEntry(DigestLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, options));
+                jaasSection,
+                new AppConfigurationEntry(
+                        DigestLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, jaasOptions));
         configuration.setProperty("quorum.auth.enableSasl", "true");
         configuration.setProperty("quorum.auth.learnerRequireSasl", "true");
         configuration.setProperty("quorum.auth.serverRequireSasl", "true");
-        configuration.setProperty("quorum.auth.learner.saslLoginContext", section);
-        configuration.setProperty("quorum.auth.server.saslLoginContext", section);
+        configuration.setProperty("quorum.auth.learner.saslLoginContext", jaasSection);
+        configuration.setProperty("quorum.auth.server.saslLoginContext", jaasSection);
     }
 }

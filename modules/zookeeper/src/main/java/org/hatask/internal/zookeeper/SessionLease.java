@@ -6,19 +6,21 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Computes how long a session is guaranteed to stay alive, from the times of its acknowledged writes. See docs/mastership.md.
+ * Computes how long a session is guaranteed to stay alive, from the times of its acknowledged writes. This time is the
+ * <em>lease</em>. A master acts only during its lease, because another node can be elected once the session has
+ * expired. See docs/mastership.md.
  *
- * <p>ZooKeeper's leader is the server that expires sessions, the other servers are followers, and a tick is ZooKeeper's basic time unit.
- * One acknowledged write does not prove that ZooKeeper's leader has extended the session. A follower reports session activity only in its
- * ping responses, twice per tick. However, ping responses and requests share one ordered stream. So when a write B is acknowledged, an
- * earlier write A is confirmed if A was acknowledged at least one tick before B was sent. The leader has then extended the session, no
- * earlier than the send time of A.
+ * <p>ZooKeeper's leader is the server that expires sessions, the other servers are followers, and a tick is ZooKeeper's
+ * basic time unit. One acknowledged write does not prove that ZooKeeper's leader has extended the session. A follower
+ * reports session activity only in its ping responses, twice per tick. However, ping responses and requests share one
+ * ordered stream. So when a write B is acknowledged, an earlier write A is confirmed if A was acknowledged at least one
+ * tick before B was sent. The leader has then extended the session, no earlier than the send time of A.
  *
  * <p>The lease ends one session timeout after the send time of the latest confirmed write, minus 10% for clock drift.
  *
- * <p>ZooKeeper's event thread records acknowledgements, and any thread may read the lease. This object's monitor guards the state. Times
- * come from {@link System#nanoTime()}, which advances while a process is suspended, so a resumed process detects an expired lease
- * immediately.
+ * <p>ZooKeeper's event thread records acknowledgements, and any thread may read the lease. This object's monitor guards
+ * the state. Times come from {@link System#nanoTime()}, which advances while a process is suspended, so a resumed
+ * process detects an expired lease immediately.
  */
 final class SessionLease {
 
@@ -27,7 +29,7 @@ final class SessionLease {
 
     private final LongSupplier nanoTime;
     private final long tickNanos;
-    private final long lengthNanos;
+    private final long leaseLengthNanos;
 
     /** The acknowledged writes that are newer than the latest confirmed write and are not yet confirmed. */
     private final List<AcknowledgedWrite> unconfirmedWrites = new ArrayList<>();
@@ -43,7 +45,7 @@ final class SessionLease {
     SessionLease(LongSupplier nanoTime, Duration tick, Duration sessionTimeout) {
         this.nanoTime = nanoTime;
         this.tickNanos = tick.toNanos();
-        this.lengthNanos = sessionTimeout.toNanos() - sessionTimeout.toNanos() / 10;
+        this.leaseLengthNanos = sessionTimeout.toNanos() - sessionTimeout.toNanos() / 10;
     }
 
     /**
@@ -76,7 +78,7 @@ final class SessionLease {
 
     /** Returns the remaining lease, or zero if the lease has expired or no write is confirmed yet. */
     synchronized Duration remaining() {
-        long left = hasConfirmedWrite ? confirmedSendNanos + lengthNanos - nanoTime.getAsLong() : 0;
-        return left > 0 ? Duration.ofNanos(left) : Duration.ZERO;
+        long remainingNanos = hasConfirmedWrite ? confirmedSendNanos + leaseLengthNanos - nanoTime.getAsLong() : 0;
+        return remainingNanos > 0 ? Duration.ofNanos(remainingNanos) : Duration.ZERO;
     }
 }

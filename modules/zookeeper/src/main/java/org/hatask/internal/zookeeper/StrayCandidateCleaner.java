@@ -11,11 +11,12 @@ import org.hatask.internal.cluster.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes znodes in the election queue that belong to no member. Curator's leader latch (see {@link LatchQueue}) waits for every znode
- * with a lower sequence number, so one such znode blocks the election. Scans the queue only after the cluster has had no master for two
- * session timeouts.
+ * Deletes <em>strays</em>: znodes in the queue of candidates for master that belong to no member of the cluster, for
+ * example because another client has created them. Curator's leader latch (see {@link LatchQueue}) waits for every
+ * znode with a lower sequence number, so one such znode blocks the election. Scans the queue only after the cluster has
+ * had no master for two session timeouts.
  *
- * <p>Owned by the coordination loop.
+ * <p>Owned by the coordination loop, the single thread that runs the coordination work of a node.
  */
 final class StrayCandidateCleaner {
 
@@ -24,23 +25,23 @@ final class StrayCandidateCleaner {
 
     private final ZooKeeperStore store;
     private final ClusterState state;
-    private final String parent;
+    private final String electionPath;
     private boolean hasScanned;
     private long scannedNanos;
 
     StrayCandidateCleaner(ZooKeeperStore store, ClusterState state) {
         this.store = store;
         this.state = state;
-        this.parent = store.paths().election();
+        this.electionPath = store.paths().election();
     }
 
     void check() {
         ZooKeeperSession session = store.session();
         Duration timeout = store.settings().sessionTimeout();
-        Instant masterless = state.view().masterlessSince();
+        Instant masterlessSince = state.view().masterlessSince();
         long now = store.loop().nanoTime();
-        boolean stuck = masterless != null
-                && masterless
+        boolean stuck = masterlessSince != null
+                && masterlessSince
                         .plus(timeout.multipliedBy(DELAY_IN_SESSION_TIMEOUTS))
                         .isBefore(store.loop().now());
         if (session == null || !stuck || hasScanned && now - scannedNanos < timeout.toNanos()) {
@@ -48,7 +49,7 @@ final class StrayCandidateCleaner {
         }
         hasScanned = true;
         scannedNanos = now;
-        session.listChildren(parent, null)
+        session.listChildren(electionPath, null)
                 .thenAcceptAsync(names -> removeStrays(session, names), store.loop())
                 .whenComplete(store.loop()::reportFailure);
     }
@@ -59,7 +60,7 @@ final class StrayCandidateCleaner {
         }
         List<String> paths = names.stream()
                 .limit(MAX_AT_ONCE)
-                .map(name -> parent + "/" + name)
+                .map(name -> electionPath + "/" + name)
                 .toList();
         session.multi(paths.stream().map(Op::getData).toList())
                 .thenAcceptAsync(
@@ -77,6 +78,7 @@ final class StrayCandidateCleaner {
 
     /** Returns whether the znode is ephemeral and holds the id and incarnation of a member or of this node. */
     private boolean isCandidate(GetDataResult found) {
+        // A persistent znode has the owner 0.
         if (found.getStat().getEphemeralOwner() == 0) {
             return false;
         }

@@ -8,7 +8,8 @@ import org.apache.zookeeper.data.ACL;
 /**
  * Gives the task store access to the cluster's data in ZooKeeper.
  *
- * @param client a client that is separate from that of coordination; {@link ZooKeeperStore} starts and closes the client
+ * @param client the task store's own client, so that its requests cannot delay the master's heartbeats;
+ *     {@link ZooKeeperStore} starts and closes the client
  * @param root the root path of the cluster
  * @param acls returns the ACL for a new znode, by path; ZooKeeper does not inherit ACLs from the parent
  */

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the connection state and the current session of a Curator client. Only Curator's connection thread writes the state. That
- * thread also calls the listeners, so they must not block.
+ * Tracks the connection state and the current session of the Curator client of {@link ZooKeeperStore}. A session
+ * survives a short interruption of the connection. Only Curator's connection thread writes the state. That thread also
+ * calls the listeners, so they must not block.
  */
 final class ZooKeeperConnection {
 
@@ -28,7 +29,12 @@ final class ZooKeeperConnection {
     private final Duration tickTime;
     private final Function<String, List<ACL>> acl;
     private final List<Store.SessionListener> listeners = new CopyOnWriteArrayList<>();
+    /**
+     * Counts the interruptions. Starts at 1, so that a new session, which starts at 0, is not
+     * {@linkplain ZooKeeperSession#isConfirmed confirmed} yet.
+     */
     private final AtomicInteger interruptions = new AtomicInteger(1);
+
     private final PendingRequests requests = new PendingRequests();
 
     private volatile Connectivity state = Connectivity.CONNECTING;
@@ -85,10 +91,10 @@ final class ZooKeeperConnection {
         }
     }
 
-    private void interrupted(Connectivity now) {
+    private void interrupted(Connectivity newState) {
         interruptions.incrementAndGet();
         session = null;
-        state = now;
+        state = newState;
     }
 
     private void connected() {

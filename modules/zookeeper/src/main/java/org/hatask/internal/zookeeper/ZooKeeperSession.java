@@ -33,8 +33,10 @@ import org.hatask.internal.zookeeper.PendingRequests.PendingRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps one ZooKeeper session and its handle; a handle never gets a second session. Requests bypass Curator, because Curator repeats a
- * write after a lost connection. The lease requires that every write is sent exactly once, at a known time. Thread-safe.
+ * Sends the coordination requests of one ZooKeeper session, and tracks how long the session is guaranteed to stay
+ * alive, its {@linkplain SessionLease lease}. The <em>handle</em> is the {@link ZooKeeper} object, which never gets a
+ * second session. Requests bypass Curator, because Curator repeats a write after a lost connection, and the lease
+ * requires that every write is sent exactly once, at a known time. Thread-safe.
  */
 final class ZooKeeperSession implements StoreSession {
 
@@ -96,11 +98,11 @@ final class ZooKeeperSession implements StoreSession {
 
     @Override
     public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
-        int interruption = interruptions.get();
+        int interruptionsAtSending = interruptions.get();
         List<Op> operations = writes.stream().map(this::operation).toList();
         return multi(operations).thenApply(reply -> {
             if (reply.isOk() && lease.recordAcknowledgement(reply.sentNanos(), reply.ackedNanos())) {
-                confirmedInterruptions = Math.max(confirmedInterruptions, interruption);
+                confirmedInterruptions = Math.max(confirmedInterruptions, interruptionsAtSending);
             }
             return reply.isOk()
                     ? StoreResponse.done(timeOf(reply.results()))
@@ -207,15 +209,17 @@ final class ZooKeeperSession implements StoreSession {
 
     @Override
     public CompletableFuture<StoreResponse> createMissing(List<String> paths) {
-        CompletableFuture<Code> all = CompletableFuture.completedFuture(Code.OK);
+        CompletableFuture<Code> combinedResult = CompletableFuture.completedFuture(Code.OK);
         for (String path : paths) {
             // ZooKeeper processes requests in order, so parents and children can be pipelined in one round trip.
-            CompletableFuture<Code> one = createPersistent(path);
-            all = all.thenCombine(
-                    one, (before, code) -> before != Code.OK ? before : code == Code.NODEEXISTS ? Code.OK : code);
+            CompletableFuture<Code> pathResult = createPersistent(path);
+            combinedResult = combinedResult.thenCombine(
+                    pathResult,
+                    (before, code) -> before != Code.OK ? before : code == Code.NODEEXISTS ? Code.OK : code);
         }
         // Without the CREATE permission on the parent, ZooKeeper returns NOAUTH even if the znode exists.
-        return all.thenCompose(code -> code != Code.NOAUTH
+        return combinedResult
+                .thenCompose(code -> code != Code.NOAUTH
                         ? CompletableFuture.completedFuture(code)
                         : multi(paths.stream().map(path -> Op.check(path, -1)).toList())
                                 .thenApply(reply -> reply.isOk() ? Code.OK : Code.NOAUTH))

@@ -5,7 +5,8 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the validated settings for the connection to ZooKeeper.
+ * Holds the validated settings for the connection to ZooKeeper. A <em>tick</em> is the servers' basic time unit. The
+ * {@linkplain SessionLease lease}, during which a master may act, is computed from the tick and the session timeout.
  *
  * @param cluster the name of the cluster; all its data is below {@code /ha/<cluster>}
  * @param connectString the servers, in the form {@code host:port,host:port}

@@ -31,12 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the coordination {@link Store} with one ZooKeeper client, which holds the session of this node. The task store gets a
- * separate client, so that its requests cannot delay the renewal of the master's lease. {@link #start()} never waits for ZooKeeper,
- * and connection attempts are repeated without limit.
+ * Implements the coordination {@link Store}, in which nodes register as members and elect a master, on ZooKeeper. One
+ * client holds the session of this node. The store for durable tasks gets a separate client, so that its requests
+ * cannot delay the renewal of the master's lease. {@link #start()} never waits for ZooKeeper, and connection attempts
+ * are repeated without limit.
  *
- * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards the status, which
- * Curator's connection thread writes.
+ * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards
+ * the status, which Curator's connection thread writes.
  */
 public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
@@ -53,7 +54,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
     private final CoordinationProblems problems;
-    private final List<Supervised> clients = new CopyOnWriteArrayList<>();
+    private final List<Supervised> clientSupervisors = new CopyOnWriteArrayList<>();
     private final ZooKeeperConnection connection;
 
     private Connectivity state = Connectivity.CONNECTING;
@@ -84,8 +85,8 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 stateChanged();
             }
         });
-        OpenAclDetector openNodes = new OpenAclDetector(this);
-        connection.addListener(openNodes);
+        OpenAclDetector openAclDetector = new OpenAclDetector(this);
+        connection.addListener(openAclDetector);
     }
 
     /**
@@ -124,32 +125,35 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                         return acl(path);
                     }
                 });
-        String own = settings.ownServer();
+        String ownServer = settings.ownServer();
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        ClientSupervisor supervision = new ClientSupervisor(
-                (servers, sessionTimeout) -> own == null
+        ClientSupervisor clientSupervisor = new ClientSupervisor(
+                (servers, sessionTimeout) -> ownServer == null
                         ? lookup.servers(servers)
-                        : LocalFirstHostProvider.of(own, lookup.servers(servers), sessionTimeout),
+                        : LocalFirstHostProvider.of(ownServer, lookup.servers(servers), sessionTimeout),
                 settings.login());
-        builder.zookeeperFactory(supervision);
+        builder.zookeeperFactory(clientSupervisor);
         String auth = settings.auth();
         if (auth != null) {
             builder.authorization("digest", auth.getBytes(StandardCharsets.UTF_8));
         }
         CuratorFramework client = builder.build();
-        client.getConnectionStateListenable().addListener(supervision);
-        clients.add(supervision);
+        client.getConnectionStateListenable().addListener(clientSupervisor);
+        clientSupervisors.add(clientSupervisor);
         return client;
     }
 
-    /** Checks the threads of the clients. The {@link #loop()} has a check of its own. */
+    /**
+     * Checks the threads of the clients, and completes overdue requests. The supervisor checks the {@link #loop()}
+     * separately.
+     */
     @Override
     public @Nullable String check() {
         if (!HeapGuard.isAvailable()) {
             return null; // Running out of memory during a repair would leave the client broken.
         }
         connection.requests().expire();
-        for (Supervised client : clients) {
+        for (Supervised client : clientSupervisors) {
             String failure = client.check();
             if (failure != null) {
                 return failure;
@@ -218,8 +222,8 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
-        return new CuratorLocalCopy(connection.client(), path, below, loop, filled, changed);
+    public LocalCopy localCopy(String path, boolean recursive, Runnable onLoaded, Runnable changed) {
+        return new CuratorLocalCopy(connection.client(), path, recursive, loop, onLoaded, changed);
     }
 
     @Override
@@ -339,14 +343,14 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     /** Closes the session, which deletes the remaining ephemeral znodes of this node. */
     @Override
     public void close() {
-        CuratorFramework second;
+        CuratorFramework clientOfTaskStore;
         synchronized (this) {
             closed = true;
-            second = taskStoreClient;
+            clientOfTaskStore = taskStoreClient;
         }
         loop.close();
-        if (second != null) {
-            second.close();
+        if (clientOfTaskStore != null) {
+            clientOfTaskStore.close();
         }
         connection.client().close();
         callbacks.close();

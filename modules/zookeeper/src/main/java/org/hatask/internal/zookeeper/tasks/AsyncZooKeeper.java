@@ -20,9 +20,10 @@ import org.hatask.internal.zookeeper.MultiResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends asynchronous requests over one ZooKeeper handle. Requests bypass Curator, because Curator would repeat a write whose response
- * was lost. Callbacks run on {@code thread}, in the order in which the server sent the responses. Each callback runs once, with a
- * connection error if no response arrives.
+ * Sends the asynchronous requests of the task store over one <em>handle</em>, which is a {@link ZooKeeper} object with
+ * one session. Requests bypass Curator, because Curator would repeat a write whose response was lost. Callbacks run on
+ * {@code thread}, in the order in which the server sent the responses. Each callback runs once, with a connection error
+ * if no response arrives.
  */
 record AsyncZooKeeper(ZooKeeper handle, Executor thread) {
 

@@ -37,15 +37,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link TaskCache} in sync with ZooKeeper. Loads all data after each connect, and then applies the changes that one recursive
- * watch reports.
+ * Keeps the {@link TaskCache}, this node's copy of all durable tasks, in sync with ZooKeeper, and sends the writes of
+ * {@link ZooKeeperTaskStore}. Loads all data after each connect, and then applies the changes that one recursive watch
+ * reports.
  *
- * <p>Structural znodes are the fixed parents in the {@link ZnodeLayout}. A task record that this node cannot read is quarantined: the
- * cache keeps only its id, and this node does not run the task.
+ * <p>{@link ZnodeLayout} defines the paths, buckets and workers; its fixed znodes are called <em>structural</em>. A
+ * <em>handle</em> is one {@code ZooKeeper} object, which Curator replaces for each new session. A task record that this
+ * node cannot read is quarantined: the cache keeps only its id, and this node does not run the task.
  *
- * <p>The thread {@code ha-task-store}, called the store's thread below, owns the state and is the only writer of the cache. Responses and
- * events reach that thread in the order in which the server sent them, so older data never overwrites newer data. A write of this node is
- * applied to the cache before its future completes.
+ * <p>The thread {@code ha-task-store}, called the store's thread below, owns the state and is the only writer of the
+ * cache. Responses and events reach that thread in the order in which the server sent them, so older data never
+ * overwrites newer data. A write of this node is applied to the cache before its future completes.
  */
 final class CacheSynchronizer implements AutoCloseable {
 
@@ -58,8 +60,8 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private static final byte[] EMPTY = new byte[0];
 
-    /** Replaces the transaction id of a znode whose ACL forbids reading. */
-    private static final long UNKNOWN_TRANSACTION = -1;
+    /** Stands in for the zxid, the id of the last ZooKeeper transaction, of a znode whose ACL forbids reading. */
+    private static final long UNKNOWN_ZXID = -1;
 
     private final ZooKeeperAccess access;
     private final ZnodeLayout layout;
@@ -78,9 +80,9 @@ final class CacheSynchronizer implements AutoCloseable {
 
     private final Object stateLock = new Object();
     /** Written by the store's thread, and by {@link #close}. Guarded by {@link #stateLock}. */
-    private SyncState phase = SyncState.UNSYNCED;
+    private SyncState syncState = SyncState.UNSYNCED;
     /** The reason why the cache is not synced. Guarded by {@link #stateLock}. */
-    private String problem = "there is no connection to ZooKeeper yet";
+    private String unsyncedReason = "there is no connection to ZooKeeper yet";
 
     /** The current handle; null before the first connect. Written by the store's thread. */
     private volatile @Nullable AsyncZooKeeper currentClient;
@@ -136,15 +138,15 @@ final class CacheSynchronizer implements AutoCloseable {
      */
     @Nullable
     String awaitSynced(long deadlineNanos) throws InterruptedException {
-        boolean tried = false;
+        boolean reloadRequested = false;
         synchronized (stateLock) {
-            while (phase != SyncState.SYNCED) {
+            while (syncState != SyncState.SYNCED) {
                 long left = deadlineNanos - System.nanoTime();
-                if (phase == SyncState.CLOSED || left <= 0) {
-                    return problem;
+                if (syncState == SyncState.CLOSED || left <= 0) {
+                    return unsyncedReason;
                 }
-                if (phase == SyncState.UNSYNCED && !tried) {
-                    tried = true; // The cause of the last failed load may have been fixed.
+                if (syncState == SyncState.UNSYNCED && !reloadRequested) {
+                    reloadRequested = true; // The cause of the last failed load may have been fixed.
                     execute(this::onConnected);
                 }
                 stateLock.wait(Math.max(1, left / 1_000_000));
@@ -204,7 +206,10 @@ final class CacheSynchronizer implements AutoCloseable {
         return future;
     }
 
-    /** Notifies the listeners after a short delay, when this node may be allowed to claim a task. Concurrent requests are merged. */
+    /**
+     * Notifies the listeners after a short delay. Used when a task is due but another worker may claim it first (see
+     * {@link ClaimTurns}), because no event reports that this node's turn has come. Concurrent requests are merged.
+     */
     void notifyListenersSoon() {
         if (notificationScheduled.compareAndSet(false, true)) {
             schedule(NOTIFICATION_DELAY, () -> {
@@ -253,14 +258,14 @@ final class CacheSynchronizer implements AutoCloseable {
                 current = new AsyncZooKeeper(handle, this::execute);
                 currentClient = current;
                 watcher = newWatcher(current);
-            } else if (phase() != SyncState.UNSYNCED) {
+            } else if (syncState() != SyncState.UNSYNCED) {
                 return;
             }
         } catch (Exception e) {
             log.debug("The task store's connection to ZooKeeper was lost immediately after connecting", e);
             return;
         }
-        readAll(current);
+        loadAll(current);
     }
 
     private Watcher newWatcher(AsyncZooKeeper client) {
@@ -284,25 +289,25 @@ final class CacheSynchronizer implements AutoCloseable {
         onZnodeChanged(layout.classify(event.getPath()), event.getType());
     }
 
-    private void markUnsynced(String reason, boolean readAgain) {
+    private void markUnsynced(String reason, boolean reloadNow) {
         loadNumber++;
         transitionTo(SyncState.UNSYNCED, reason);
-        if (readAgain) {
+        if (reloadNow) {
             onConnected();
         }
     }
 
-    private SyncState phase() {
+    private SyncState syncState() {
         synchronized (stateLock) {
-            return phase;
+            return syncState;
         }
     }
 
     private void transitionTo(SyncState next, String reason) {
         synchronized (stateLock) {
-            if (phase != SyncState.CLOSED) {
-                phase = next;
-                problem = reason;
+            if (syncState != SyncState.CLOSED) {
+                syncState = next;
+                unsyncedReason = reason;
                 stateLock.notifyAll();
             }
         }
@@ -310,7 +315,7 @@ final class CacheSynchronizer implements AutoCloseable {
 
     // Full load
 
-    private void readAll(AsyncZooKeeper client) {
+    private void loadAll(AsyncZooKeeper client) {
         transitionTo(SyncState.LOADING, "the tasks are still being loaded");
         FullLoad load = new FullLoad(client, ++loadNumber);
         restartReads();
@@ -318,7 +323,9 @@ final class CacheSynchronizer implements AutoCloseable {
                 () -> load.loadTime(() -> load.loadWorkers(() -> load.loadPaused(() -> load.loadBucket(0))))));
     }
 
-    /** Restarts the open reads. A read that lost its answer would block all later reads of its task. */
+    /**
+     * Restarts the reads that are in progress. A read whose response was lost would block all later reads of its task.
+     */
     private void restartReads() {
         Map<String, List<Consumer<Code>>> waiting = new HashMap<>(pendingRefreshes);
         pendingRefreshes.clear();
@@ -444,6 +451,7 @@ final class CacheSynchronizer implements AutoCloseable {
                     layout.workers(),
                     (code, names, stat) -> check("read " + layout.workers(), code, () -> {
                         cache.setWorkers(names, nanoTime.getAsLong());
+                        // The extra count lets the load continue if the list is empty.
                         Runnable read = countdown(names.size() + 1, then);
                         names.forEach(name -> readLease(name, lease -> read.run()));
                         read.run();
@@ -556,9 +564,9 @@ final class CacheSynchronizer implements AutoCloseable {
 
     /** Reads a task if the task has changed. All requests that arrive during the read share one further read afterwards. */
     private void refresh(String id, Consumer<Code> then) {
-        List<Consumer<Code>> again = pendingRefreshes.get(id);
-        if (again != null) {
-            again.add(then);
+        List<Consumer<Code>> waitingCallbacks = pendingRefreshes.get(id);
+        if (waitingCallbacks != null) {
+            waitingCallbacks.add(then);
             return;
         }
         pendingRefreshes.put(id, new ArrayList<>());
@@ -592,7 +600,7 @@ final class CacheSynchronizer implements AutoCloseable {
      * {@code getData}.
      */
     private void quarantineUnreadable(String id, Consumer<Code> then) {
-        quarantine(id, UNKNOWN_TRANSACTION, "its ACL does not let this node read it");
+        quarantine(id, UNKNOWN_ZXID, "its ACL does not let this node read it");
         finishRefresh(id, Code.OK, then);
     }
 
@@ -616,6 +624,7 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void cacheRecord(String id, byte[] data, Stat stat) {
+        // A record's version is its znode's version plus one.
         records.read(id, data, stat.getVersion() + 1L)
                 .ifPresentOrElse(
                         cache::put,
@@ -635,11 +644,11 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void finishRefresh(String id, Code code, Consumer<Code> then) {
-        List<Consumer<Code>> again = pendingRefreshes.remove(id);
+        List<Consumer<Code>> waitingCallbacks = pendingRefreshes.remove(id);
         then.accept(code);
         notifyListeners();
-        if (again != null && !again.isEmpty()) {
-            refresh(id, all -> again.forEach(each -> each.accept(all)));
+        if (waitingCallbacks != null && !waitingCallbacks.isEmpty()) {
+            refresh(id, nextCode -> waitingCallbacks.forEach(each -> each.accept(nextCode)));
         }
     }
 
@@ -652,7 +661,7 @@ final class CacheSynchronizer implements AutoCloseable {
     }
 
     private void notifyListeners() {
-        if (phase() == SyncState.SYNCED) {
+        if (syncState() == SyncState.SYNCED) {
             listeners.forEach(Runnable::run);
         }
     }

@@ -12,14 +12,15 @@ import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Claims due tasks for one worker in one ZooKeeper transaction. The transaction succeeds only if the worker is registered, no task
- * name was paused since the cache was updated, and no other node has changed any of the tasks. Conflicts are rare, because workers
- * claim a task at {@linkplain ClaimTurns#earliestClaimTime staggered times}. After a conflict, this class refreshes the cache and
- * chooses again. Used only by the calling thread.
+ * Claims due tasks for one worker, which is a node that executes durable tasks. The tasks are chosen from this node's
+ * {@link TaskCache} and assigned to the worker in one ZooKeeper transaction. The transaction succeeds only if the
+ * worker is registered, no task name was paused since the cache was updated, and no other node has changed any of the
+ * tasks. Conflicts are rare, because workers claim a task at {@linkplain ClaimTurns#earliestClaimTime staggered times}.
+ * After a conflict, this class refreshes the cache and chooses again. Used only by the calling thread.
  */
 final class ClaimOperation {
 
-    private static final int TRIES = 5;
+    private static final int MAX_TRIES = 5;
 
     /** The maximum number of due tasks that one claim considers. */
     private static final int MAX_CANDIDATES = 500;
@@ -56,13 +57,13 @@ final class ClaimOperation {
     private record ClaimableAt(TaskRecord task, Instant from) {}
 
     List<TaskRecord> run() {
-        for (int i = 0; i < TRIES; i++) {
+        for (int i = 0; i < MAX_TRIES; i++) {
             deadline.awaitSynced();
             // Read the version before choosing tasks, so that a later pause fails the transaction.
             int pausedVersion = cache.pausedVersion();
             List<Op> operations = new ArrayList<>(List.of(
                     Op.check(layout.worker(request.holder().worker()), -1), Op.check(layout.paused(), pausedVersion)));
-            int checks = operations.size();
+            int checkCount = operations.size();
             List<TaskRecord> claimed = new ArrayList<>();
             int bytes = 0;
             for (TaskRecord task : choose()) {
@@ -72,6 +73,7 @@ final class ClaimOperation {
                 if (bytes > MAX_BYTES) {
                     break;
                 }
+                // A record's version is its znode's version plus one.
                 operations.add(Op.setData(layout.task(task.id()), content, (int) (task.version() - 1)));
                 claimed.add(changed.withVersion(changed.version() + 1));
             }
@@ -93,28 +95,29 @@ final class ClaimOperation {
             // Responses and events arrive in order, so the cache has received all earlier change events after this
             // read.
             deadline.get(
-                    failedIndex < checks
+                    failedIndex < checkCount
                             ? synchronizer.fetchPaused()
                             : synchronizer.fetch(
-                                    claimed.get(failedIndex - checks).id()));
+                                    claimed.get(failedIndex - checkCount).id()));
         }
         return List.of();
     }
 
     private List<TaskRecord> choose() {
         Instant now = clock.now();
-        List<ClaimableAt> next = cache.claimable(request, now, MAX_CANDIDATES).stream()
+        List<ClaimableAt> candidates = cache.claimable(request, now, MAX_CANDIDATES).stream()
                 .map(task -> new ClaimableAt(task, ClaimTurns.earliestClaimTime(request, task)))
                 .sorted(Comparator.comparing(ClaimableAt::from))
                 .limit(request.atMost())
                 .toList();
-        List<TaskRecord> ready = next.stream()
+        List<TaskRecord> claimableNow = candidates.stream()
                 .takeWhile(turn -> !turn.from().isAfter(now))
                 .map(ClaimableAt::task)
                 .toList();
-        if (ready.size() < next.size()) {
+        // Other workers may claim the remaining tasks first. Try again soon, in case they do not.
+        if (claimableNow.size() < candidates.size()) {
             synchronizer.notifyListenersSoon();
         }
-        return ready;
+        return claimableNow;
     }
 }

@@ -10,8 +10,10 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces one task record if its version is unchanged. The write is repeated until a response arrives; a repeated write detects that
- * an earlier one was applied. Owned by the calling thread, and by the store's thread during an attempt.
+ * Replaces the stored record of one durable task, if no other write has changed the record since it was read. The new
+ * record carries the version that was read, which is the znode's version plus one. After a lost connection, the write
+ * is repeated until a response arrives; a repeated write detects that an earlier one was applied. Owned by the calling
+ * thread, and by the thread of {@link CacheSynchronizer} during an attempt.
  */
 final class ReplaceOperation {
 
@@ -62,8 +64,10 @@ final class ReplaceOperation {
 
     private CompletableFuture<Void> write() {
         Op set = Op.setData(layout.task(newRecord.id()), content, (int) (newRecord.version() - 1));
-        TaskRecord after = newRecord.withVersion(newRecord.version() + 1);
-        return synchronizer.write(List.of(set), () -> cache.put(after)).thenCompose(this::handleResult);
+        TaskRecord recordAfterWrite = newRecord.withVersion(newRecord.version() + 1);
+        return synchronizer
+                .write(List.of(set), () -> cache.put(recordAfterWrite))
+                .thenCompose(this::handleResult);
     }
 
     private CompletableFuture<Void> handleResult(MultiResult written) {
@@ -74,8 +78,8 @@ final class ReplaceOperation {
             mayHaveBeenApplied = true;
             return CompletableFuture.completedFuture(null);
         }
-        boolean refused = written.code() == Code.BADVERSION || written.code() == Code.NONODE;
-        if (!refused) {
+        boolean isConflict = written.code() == Code.BADVERSION || written.code() == Code.NONODE;
+        if (!isConflict) {
             return CompletableFuture.failedFuture(new StoreUnavailableException(
                     "ZooKeeper refused to update task " + newRecord + ": " + written.code()
                             + (written.code() == Code.NOAUTH
@@ -99,6 +103,7 @@ final class ReplaceOperation {
         if (!mayHaveBeenApplied || stored == null || stored.version() <= newRecord.version()) {
             return finish(false);
         }
+        // After exactly one write, the content shows whether that write was ours. After more, it does not.
         return stored.version() == newRecord.version() + 1
                 ? finish(stored.equals(newRecord.withVersion(stored.version())))
                 : failWithUnknownOutcome();

@@ -7,9 +7,10 @@ import org.hatask.internal.durable.TaskJson;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Converts task records to and from the content of znodes: JSON that is encrypted and authenticated for the id of the task. An attacker
- * who can write to ZooKeeper but has no encryption key of the cluster can delete a record or restore an earlier state, but cannot submit a
- * task. Thread-safe.
+ * Converts task records to and from the content of znodes: JSON that is <em>sealed</em>, that is, encrypted and
+ * authenticated together with the task id, so that it is not valid for another task. An attacker who can write to
+ * ZooKeeper but has no encryption key of the cluster can delete a record or restore an earlier state, but cannot submit
+ * a task. Thread-safe.
  */
 final class SealedRecords {
 

@@ -3,7 +3,8 @@ package org.hatask.internal.zookeeper.tasks;
 import java.time.Duration;
 
 /**
- * Holds the limits of the ZooKeeper task store.
+ * Holds the limits of the ZooKeeper task store. ZooKeeper and every node keep all tasks in memory, and the same servers
+ * run the master election, so the load must stay small. A <em>record</em> is the stored form of one durable task.
  *
  * @param recordBytes the maximum size of a submitted record, excluding its attempts
  * @param unfinishedTasks the maximum number of tasks that are not in a final state

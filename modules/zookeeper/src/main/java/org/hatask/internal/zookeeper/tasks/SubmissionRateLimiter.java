@@ -2,7 +2,10 @@ package org.hatask.internal.zookeeper.tasks;
 
 import java.util.function.LongSupplier;
 
-/** Limits the submissions of this node with a token bucket. This object's monitor guards the state. */
+/**
+ * Limits the rate at which this node submits durable tasks, so that they cannot overload ZooKeeper. Uses a token
+ * bucket. This object's monitor guards the state.
+ */
 final class SubmissionRateLimiter {
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -11,21 +14,21 @@ final class SubmissionRateLimiter {
     private final int burst;
     private final LongSupplier nanoTime;
     private double tokens;
-    private long filledNanos;
+    private long lastRefillNanos;
 
     SubmissionRateLimiter(int perSecond, int burst, LongSupplier nanoTime) {
         this.perSecond = perSecond;
         this.burst = burst;
         this.nanoTime = nanoTime;
         this.tokens = burst;
-        this.filledNanos = nanoTime.getAsLong();
+        this.lastRefillNanos = nanoTime.getAsLong();
     }
 
     /** Acquires one token per task, or none if there are too few. */
     synchronized boolean tryAcquire(int tasks) {
         long now = nanoTime.getAsLong();
-        tokens = Math.min(burst, tokens + (now - filledNanos) / NANOS_PER_SECOND * perSecond);
-        filledNanos = now;
+        tokens = Math.min(burst, tokens + (now - lastRefillNanos) / NANOS_PER_SECOND * perSecond);
+        lastRefillNanos = now;
         if (tokens < tasks) {
             return false;
         }

@@ -13,9 +13,10 @@ import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.spi.TaskRecord;
 
 /**
- * Stores new tasks and their idempotency keys, in batches of one transaction each. A transaction is repeated until a response arrives.
- * That is safe, because task ids are new: a repeated transaction detects that its tasks already exist. Used only by the calling
- * thread.
+ * Stores new tasks and their idempotency keys, in batches of one ZooKeeper transaction each. An idempotency key
+ * prevents duplicates: if the key's znode exists, the submission returns the earlier task instead of storing a new one.
+ * After a lost connection, a transaction is repeated until a response arrives. That is safe, because task ids are new:
+ * a repeated transaction detects that its tasks already exist. Used only by the calling thread.
  */
 final class SubmitOperation {
 
@@ -70,18 +71,19 @@ final class SubmitOperation {
             deadline.awaitSynced();
             List<CompletableFuture<MultiResult>> responses =
                     pending.stream().map(this::write).toList();
+            // The batches are independent: if one fails, the others may still have been stored.
             if (pending.size() > 1) {
                 deadline.markOutcomeUnknown();
             }
-            List<SubmitBatch> again = new ArrayList<>();
+            List<SubmitBatch> batchesToRepeat = new ArrayList<>();
             for (int i = 0; i < responses.size(); i++) {
                 SubmitBatch batch = pending.get(i);
                 if (!handleResult(batch, deadline.get(responses.get(i)), stored)) {
-                    again.add(batch);
+                    batchesToRepeat.add(batch);
                 }
             }
-            again.removeIf(batch -> batch.tasks.isEmpty());
-            pending = again;
+            batchesToRepeat.removeIf(batch -> batch.tasks.isEmpty());
+            pending = batchesToRepeat;
         }
     }
 
@@ -94,10 +96,10 @@ final class SubmitOperation {
     private List<Op> operations(SubmitBatch batch) {
         List<Op> operations = new ArrayList<>();
         for (TaskRecord task : batch.tasks) {
-            String key = layout.idempotencyKeyPath(task);
-            if (key != null) {
+            String keyPath = layout.idempotencyKeyPath(task);
+            if (keyPath != null) {
                 byte[] id = task.id().getBytes(StandardCharsets.UTF_8);
-                operations.add(create(key, id));
+                operations.add(create(keyPath, id));
             }
             operations.add(create(layout.task(task.id()), records.write(task)));
         }
@@ -118,6 +120,7 @@ final class SubmitOperation {
             deadline.markOutcomeUnknown();
             return false;
         }
+        // A parent znode is missing.
         if (written.code() == Code.NONODE) {
             synchronizer.repair();
             return false;
@@ -129,9 +132,9 @@ final class SubmitOperation {
         // idempotency key, if there is a key, followed by one operation for its record.
         int operationsToSkip = written.failedIndex();
         for (TaskRecord task : batch.tasks) {
-            String key = layout.idempotencyKeyPath(task);
-            if (key != null && operationsToSkip-- == 0) {
-                return handleExistingKey(batch, task, key, stored);
+            String keyPath = layout.idempotencyKeyPath(task);
+            if (keyPath != null && operationsToSkip-- == 0) {
+                return handleExistingKey(batch, task, keyPath, stored);
             }
             if (operationsToSkip-- == 0) {
                 if (batch.mayHaveBeenApplied) {
@@ -145,33 +148,35 @@ final class SubmitOperation {
                 "ZooKeeper reported NODEEXISTS without identifying one of the " + batch.tasks.size() + " tasks");
     }
 
-    private boolean handleExistingKey(SubmitBatch batch, TaskRecord task, String key, Map<String, TaskRecord> stored) {
-        String id = deadline.get(synchronizer.fetchText(key));
+    private boolean handleExistingKey(
+            SubmitBatch batch, TaskRecord task, String keyPath, Map<String, TaskRecord> stored) {
+        String id = deadline.get(synchronizer.fetchText(keyPath));
+        // The key points to this task, so an earlier try of this batch was applied.
         if (task.id().equals(id)) {
             return finish(batch, stored);
         }
         if (id == null) {
             return false; // The key was just deleted, or the connection was lost.
         }
-        TaskRecord first = null;
+        TaskRecord earlierTask = null;
         if (ZnodeLayout.isId(id)) {
             Code code = deadline.get(synchronizer.fetch(id));
             if (MultiResult.isOutcomeUnknown(code)) {
                 return false;
             }
-            first = cache.get(id);
+            earlierTask = cache.get(id);
         }
-        if (first == null) {
+        if (earlierTask == null) {
             if (cache.isQuarantined(id)) {
                 throw deadline.rejection("Task " + task.task()
                         + " was not stored: its idempotency key was used before, and the record at "
                         + layout.task(id) + " in ZooKeeper cannot be read. Repair or delete that znode.");
             }
             // The key's task was deleted manually, so delete the orphaned key and try again.
-            deadline.get(synchronizer.write(List.of(Op.delete(key, 0)), () -> {}));
+            deadline.get(synchronizer.write(List.of(Op.delete(keyPath, 0)), () -> {}));
             return false;
         }
-        stored.put(task.id(), first);
+        stored.put(task.id(), earlierTask);
         batch.tasks.remove(task);
         return batch.tasks.isEmpty();
     }

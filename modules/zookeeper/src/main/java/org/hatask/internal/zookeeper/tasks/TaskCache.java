@@ -27,14 +27,20 @@ import org.hatask.spi.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds this node's copy of the tasks, workers and paused names in ZooKeeper. This object's monitor guards the state. Only the thread
- * of {@link CacheSynchronizer} writes, in the order of ZooKeeper's responses and events.
+ * Holds this node's copy of the durable tasks, workers and paused task names in ZooKeeper. ZooKeeper cannot search or
+ * sort, so {@link ZooKeeperTaskStore} runs its queries on this copy.
+ *
+ * <p>A <em>worker</em> is a node that claims tasks, and stays registered while it renews its lease. A
+ * <em>quarantined</em> record is one that this node cannot read; only its id is kept.
+ *
+ * <p>This object's monitor guards the state. Only the thread of {@link CacheSynchronizer} writes, in the order of
+ * ZooKeeper's responses and events.
  */
 final class TaskCache {
 
-    private static final Comparator<TaskRecord> LONGEST_DUE =
+    private static final Comparator<TaskRecord> EARLIEST_DUE_FIRST =
             Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
-    private static final Comparator<TaskRecord> NEWEST = Comparator.comparing(TaskRecord::submittedAt)
+    private static final Comparator<TaskRecord> NEWEST_FIRST = Comparator.comparing(TaskRecord::submittedAt)
             .thenComparing(TaskRecord::id)
             .reversed();
 
@@ -47,7 +53,7 @@ final class TaskCache {
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final Map<TaskState, Integer> counts = new EnumMap<>(TaskState.class);
     /** The tasks that are PENDING or in RETRY_WAIT. */
-    private final TreeSet<TaskRecord> waiting = new TreeSet<>(LONGEST_DUE);
+    private final TreeSet<TaskRecord> waiting = new TreeSet<>(EARLIEST_DUE_FIRST);
     /** The claimed tasks, by worker and then by id. */
     private final Map<String, Map<String, TaskRecord>> claimedByWorker = new HashMap<>();
     /** The ids of the quarantined records, each with the ZooKeeper transaction id of its last write. */
@@ -114,17 +120,18 @@ final class TaskCache {
         return quarantinedZxids.containsKey(id);
     }
 
-    /** Removes the bucket's tasks that are not among these names. */
+    /** Removes the tasks of a {@linkplain ZnodeLayout bucket} whose ids are not among these znode names. */
     synchronized void retain(String bucket, Collection<String> names) {
         Set<String> existing = new HashSet<>(names);
-        List<String> gone = Stream.concat(tasks.keySet().stream(), quarantinedZxids.keySet().stream())
+        List<String> deletedIds = Stream.concat(tasks.keySet().stream(), quarantinedZxids.keySet().stream())
                 .filter(id -> ZnodeLayout.bucketOf(id).equals(bucket) && !existing.contains(id))
                 .toList();
-        gone.forEach(this::remove);
+        deletedIds.forEach(this::remove);
     }
 
     /** Returns whether the cache has the version that {@code stat} describes. */
     synchronized boolean isCurrent(String id, Stat stat) {
+        // A record's version is its znode's version plus one.
         TaskRecord task = tasks.get(id);
         return task != null
                 ? task.version() == stat.getVersion() + 1L
@@ -140,6 +147,7 @@ final class TaskCache {
         return ids.stream().map(tasks::get).filter(Objects::nonNull).toList();
     }
 
+    /** Finds a task by its task name and idempotency key. */
     synchronized Optional<TaskRecord> find(String task, String key) {
         return tasks.values().stream()
                 .filter(known -> key.equals(known.key()) && task.equals(known.task()))
@@ -156,15 +164,16 @@ final class TaskCache {
 
     synchronized List<TaskRecord> heldBy(String worker) {
         return claimedByWorker.getOrDefault(worker, Map.of()).values().stream()
-                .sorted(LONGEST_DUE)
+                .sorted(EARLIEST_DUE_FIRST)
                 .toList();
     }
 
+    /** Returns the claimed tasks whose worker is no longer registered. */
     synchronized List<TaskRecord> abandoned(int atMost) {
         return claimedByWorker.entrySet().stream()
                 .filter(entry -> !workers.containsKey(entry.getKey()))
                 .flatMap(entry -> entry.getValue().values().stream())
-                .sorted(LONGEST_DUE)
+                .sorted(EARLIEST_DUE_FIRST)
                 .limit(atMost)
                 .toList();
     }
@@ -202,7 +211,7 @@ final class TaskCache {
     synchronized List<TaskRecord> list(Predicate<TaskRecord> wanted, int atMost) {
         return tasks.values().stream()
                 .filter(wanted)
-                .sorted(NEWEST)
+                .sorted(NEWEST_FIRST)
                 .limit(atMost)
                 .map(TaskRecord::summary)
                 .toList();
@@ -210,16 +219,16 @@ final class TaskCache {
 
     /** Returns the finished tasks to delete: those that finished before the given time, and the oldest ones that exceed the limit. */
     synchronized List<TaskRecord> prunable(Instant endedBefore, int keptAtMost, int atMost) {
-        int tooMany = Math.max(0, finishedCount() - keptAtMost);
+        int excessCount = Math.max(0, finishedCount() - keptAtMost);
         List<TaskRecord> oldest = tasks.values().stream()
                 .filter(task -> task.state().isFinal())
                 .sorted(FIRST_TO_DELETE)
                 .limit(atMost)
                 .toList();
-        int old = (int) oldest.stream()
+        int expiredCount = (int) oldest.stream()
                 .takeWhile(task -> task.failedAt() == null && endedAt(task).isBefore(endedBefore))
                 .count();
-        return oldest.subList(0, Math.min(oldest.size(), Math.max(old, tooMany)));
+        return oldest.subList(0, Math.min(oldest.size(), Math.max(expiredCount, excessCount)));
     }
 
     synchronized List<FailedRun> failedRuns(int atMostPerName) {

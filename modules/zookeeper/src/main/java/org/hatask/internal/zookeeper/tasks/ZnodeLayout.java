@@ -16,13 +16,16 @@ import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the paths of the task store below the cluster's root. A bucket is one of 64 parent znodes, chosen by a hash of the name, so that
- * no list of children becomes too long. A worker is a node that claims durable tasks.
+ * Defines the ZooKeeper paths of the task store below the cluster's root. A <em>bucket</em> is one of 64 parent znodes,
+ * chosen by a hash of the child's znode name, so that no list of children becomes too long. A <em>worker</em> here is
+ * any cluster node that claims durable tasks, including the master. A <em>task id</em> identifies one stored call, and
+ * a <em>task name</em> identifies the task method.
  *
  * <ul>
  *   <li>{@code /tasks/<bucket>/<taskId>} holds the record of a task.
  *   <li>{@code /tasks/workers/<worker>} registers a worker, and holds the length of its lease in milliseconds.
- *   <li>{@code /tasks/paused/<name>} marks a paused task name. Each pause also increments the version of the parent.
+ *   <li>{@code /tasks/paused/<name>} marks a paused task name. Each pause also increments the version of the parent,
+ *       which every claim checks, so that a node with an outdated cache cannot claim a paused task.
  *   <li>{@code /tasks/clock} is written to obtain ZooKeeper's time.
  *   <li>{@code /task-keys/<bucket>/<hash>} maps an idempotency key to a task id. Keys need no watch, so they are outside of {@code
  *       /tasks}.
@@ -50,6 +53,7 @@ final class ZnodeLayout {
         return root + "/tasks";
     }
 
+    /** Returns the root of the idempotency keys. */
     String keys() {
         return root + "/task-keys";
     }
@@ -85,13 +89,14 @@ final class ZnodeLayout {
         return key == null ? null : idempotencyKeyPath(task.task(), key);
     }
 
-    String idempotencyKeyPath(String task, String key) {
-        String hash = sha256(task.length() + " " + task + " " + key);
+    String idempotencyKeyPath(String taskName, String key) {
+        // The length keeps the text unambiguous if the task name or the key contains spaces.
+        String hash = sha256(taskName.length() + " " + taskName + " " + key);
         return keys() + "/" + bucketOf(hash) + "/" + hash;
     }
 
-    String pausedTask(String name) {
-        return paused() + "/" + encode(name);
+    String pausedTask(String taskName) {
+        return paused() + "/" + encode(taskName);
     }
 
     static List<String> buckets() {
@@ -169,6 +174,7 @@ final class ZnodeLayout {
         record Foreign() implements ZnodeKind {}
     }
 
+    /** Returns the task name for the znode name of a pause marker, or empty if the encoding is invalid. */
     static Optional<String> decode(String name) {
         try {
             return Optional.of(URLDecoder.decode(name, StandardCharsets.UTF_8));
@@ -179,6 +185,7 @@ final class ZnodeLayout {
 
     private static String encode(String name) {
         String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8);
+        // ZooKeeper rejects the names "." and "..".
         return encoded.chars().allMatch(c -> c == '.') ? encoded.replace(".", "%2E") : encoded;
     }
 

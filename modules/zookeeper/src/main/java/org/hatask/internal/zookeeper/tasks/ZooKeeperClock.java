@@ -4,9 +4,11 @@ import java.time.Instant;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates ZooKeeper's time from this node's writes. The leader stamps each write at a moment between the request and the response.
- * Between writes, the estimate advances with the local monotonic clock. The estimate moves backwards only if ZooKeeper's time has
- * moved back by more than a second, for example after a change of leader. This object's monitor guards the state.
+ * Estimates ZooKeeper's time from this node's writes, so that all nodes agree on when a task is due even if their own
+ * clocks differ. The leader of the ZooKeeper servers stamps each write at a moment between the request and the
+ * response. Between writes, the estimate advances with the local monotonic clock. The estimate moves backwards only if
+ * ZooKeeper's time has moved back by more than a second, for example after a change of leader. This object's monitor
+ * guards the state.
  */
 final class ZooKeeperClock {
 
@@ -34,9 +36,9 @@ final class ZooKeeperClock {
      */
     synchronized void sample(long writtenMillis, long sentNanos, long answeredNanos) {
         // The true offset is between these bounds. Keep the current estimate if it is within them.
-        long atLeast = writtenMillis - millis(answeredNanos);
-        long atMost = writtenMillis + 1 - millis(sentNanos);
-        offsetMillis = hasSample ? Math.max(atLeast, Math.min(atMost, offsetMillis)) : atLeast;
+        long minOffsetMillis = writtenMillis - millis(answeredNanos);
+        long maxOffsetMillis = writtenMillis + 1 - millis(sentNanos);
+        offsetMillis = hasSample ? Math.max(minOffsetMillis, Math.min(maxOffsetMillis, offsetMillis)) : minOffsetMillis;
         sampledNanos = answeredNanos;
         hasSample = true;
     }

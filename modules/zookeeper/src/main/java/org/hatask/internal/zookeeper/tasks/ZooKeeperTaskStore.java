@@ -36,12 +36,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores durable tasks in the ZooKeeper ensemble that the cluster uses for coordination. Suitable for small numbers of tasks; see
- * {@code docs/durable-tasks-zookeeper.md}. Reads use a local {@link TaskCache}, which {@link CacheSynchronizer} keeps up to date.
- * Updates of a record are compare-and-set operations in ZooKeeper. Thread-safe.
+ * Stores durable tasks in the ZooKeeper servers that the cluster also uses to elect its master, so that no database is
+ * needed. Suitable for small numbers of tasks; see {@code docs/durable-tasks-zookeeper.md}. Reads use a local
+ * {@link TaskCache}, which {@link CacheSynchronizer} keeps up to date. Updates of a record are compare-and-set
+ * operations in ZooKeeper. Thread-safe.
  *
- * <p>Workers choose due tasks from the cache. A hash gives each task a preferred worker, which may claim first; see
- * {@link ClaimOperation}.
+ * <p>Workers, which are the nodes that execute durable tasks, choose due tasks from the cache. A hash gives each task a
+ * preferred worker, which may claim first; see {@link ClaimOperation}.
  */
 public final class ZooKeeperTaskStore implements TaskStore {
 
@@ -56,7 +57,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
     private final StoreLimits limits;
     private final LongSupplier nanoTime;
     private final ZooKeeperClock clock;
-    private final SubmissionRateLimiter rate;
+    private final SubmissionRateLimiter rateLimiter;
     private final TaskCache cache = new TaskCache();
     private final CacheSynchronizer synchronizer;
 
@@ -81,7 +82,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         this.limits = limits;
         this.nanoTime = nanoTime;
         this.clock = new ZooKeeperClock(System::nanoTime);
-        this.rate = new SubmissionRateLimiter(limits.perSecond(), limits.burst(), nanoTime);
+        this.rateLimiter = new SubmissionRateLimiter(limits.perSecond(), limits.burst(), nanoTime);
         this.synchronizer = new CacheSynchronizer(access, layout, records, cache, clock, nanoTime);
         synchronizer.start();
     }
@@ -91,6 +92,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
         if (!clock.isKnown()) {
             awaitSynced("read the time");
         } else if (clock.ageNanos() > MAX_CLOCK_AGE_NANOS) {
+            // The timestamp of this write corrects the clock's estimate later; do not wait for it.
             synchronizer.write(List.of(Op.setData(layout.clock(), new byte[0], -1)), () -> {});
         }
         return clock.now();
@@ -104,8 +106,8 @@ public final class ZooKeeperTaskStore implements TaskStore {
     }
 
     /**
-     * Checks the size without the attempts, because their number is bounded and an outcome must always be storable. A record that is
-     * already stored gets an allowance for the data that the engine adds.
+     * Checks the size without the history of attempts, because their number is bounded and an outcome must always be
+     * storable. A record that is already stored (version above 0) gets an allowance for the data that the engine adds.
      */
     @Override
     public boolean fits(TaskRecord task) {
@@ -125,20 +127,20 @@ public final class ZooKeeperTaskStore implements TaskStore {
         OperationDeadline deadline = new OperationDeadline("store " + describe(tasks));
         deadline.awaitSynced();
         checkLimits(tasks);
-        Map<String, TaskRecord> byKey = new HashMap<>();
-        List<TaskRecord> fresh = new ArrayList<>();
+        Map<String, TaskRecord> firstTaskByKeyPath = new HashMap<>();
+        List<TaskRecord> distinctTasks = new ArrayList<>();
         for (TaskRecord task : tasks) {
             String key = layout.idempotencyKeyPath(task);
-            if (key == null || byKey.putIfAbsent(key, task) == null) {
-                fresh.add(task);
+            if (key == null || firstTaskByKeyPath.putIfAbsent(key, task) == null) {
+                distinctTasks.add(task);
             }
         }
         Map<String, TaskRecord> stored = new HashMap<>();
-        new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(fresh, stored);
+        new SubmitOperation(layout, records, access, synchronizer, cache, deadline).submit(distinctTasks, stored);
         return tasks.stream()
                 .map(task -> {
                     String key = layout.idempotencyKeyPath(task);
-                    return storedRecord(stored, key == null ? task : byKey.getOrDefault(key, task));
+                    return storedRecord(stored, key == null ? task : firstTaskByKeyPath.getOrDefault(key, task));
                 })
                 .toList();
     }
@@ -172,6 +174,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
                             + " unfinished tasks, and its limit is " + limits.unfinishedTasks() + ". " + USE_JDBC,
                     null);
         }
+        // Finished tasks are deleted only periodically, so up to twice their limit is tolerated.
         if (cache.size() + tasks.size() > limits.unfinishedTasks() + 2 * limits.finishedTasks()) {
             throw new TaskStoreException(
                     subject + " not stored: the ZooKeeper task store has " + cache.size()
@@ -179,7 +182,7 @@ public final class ZooKeeperTaskStore implements TaskStore {
                             + USE_JDBC,
                     null);
         }
-        if (!rate.tryAcquire(tasks.size())) {
+        if (!rateLimiter.tryAcquire(tasks.size())) {
             throw new TaskStoreException(
                     subject + " not stored: the ZooKeeper task store accepts " + limits.perSecond()
                             + " submissions per second from a node, in bursts of up to " + limits.burst()
@@ -211,7 +214,10 @@ public final class ZooKeeperTaskStore implements TaskStore {
         return cache.get(wanted);
     }
 
-    /** Reads from the cache, and queries ZooKeeper for a missing key, because another node may just have submitted the task. */
+    /**
+     * Reads from the cache, and queries ZooKeeper for a missing idempotency key, because another node may just have
+     * submitted the task.
+     */
     @Override
     public Optional<TaskRecord> find(String task, String key) {
         OperationDeadline deadline = new OperationDeadline("find a task by its idempotency key");
@@ -240,19 +246,25 @@ public final class ZooKeeperTaskStore implements TaskStore {
             return List.of();
         }
         OperationDeadline deadline = new OperationDeadline("update " + describe(changed));
-        List<ReplaceOperation> all = changed.stream().map(this::replacement).toList();
-        List<ReplaceOperation> open = all;
-        while (!open.isEmpty()) {
+        List<ReplaceOperation> replacements =
+                changed.stream().map(this::replacement).toList();
+        List<ReplaceOperation> undecidedReplacements = replacements;
+        while (!undecidedReplacements.isEmpty()) {
             deadline.awaitSynced();
-            List<CompletableFuture<Void>> steps =
-                    open.stream().map(ReplaceOperation::attempt).toList();
+            List<CompletableFuture<Void>> steps = undecidedReplacements.stream()
+                    .map(ReplaceOperation::attempt)
+                    .toList();
             steps.forEach(deadline::get);
-            open = open.stream().filter(each -> each.replaced() == null).toList();
-            if (!open.isEmpty()) {
+            undecidedReplacements = undecidedReplacements.stream()
+                    .filter(each -> each.replaced() == null)
+                    .toList();
+            if (!undecidedReplacements.isEmpty()) {
                 deadline.markOutcomeUnknown();
             }
         }
-        return all.stream().map(each -> Boolean.TRUE.equals(each.replaced())).toList();
+        return replacements.stream()
+                .map(each -> Boolean.TRUE.equals(each.replaced()))
+                .toList();
     }
 
     private ReplaceOperation replacement(TaskRecord changed) {
@@ -319,7 +331,10 @@ public final class ZooKeeperTaskStore implements TaskStore {
         }
     }
 
-    /** Removes the workers for which this node has observed no renewal for the length of their lease, by the local clock. */
+    /**
+     * Removes the workers for which this node has observed no renewal for the length of their lease, by the local
+     * clock. The parameter is not used.
+     */
     @Override
     public void expire(Instant latest) {
         OperationDeadline deadline = new OperationDeadline("remove expired leases");
@@ -441,29 +456,29 @@ public final class ZooKeeperTaskStore implements TaskStore {
     public int prune(Instant endedBefore, int atMost) {
         OperationDeadline deadline = new OperationDeadline("delete old tasks");
         deadline.awaitSynced();
-        List<TaskRecord> old = cache.prunable(endedBefore, limits.finishedTasks(), atMost);
-        List<CompletableFuture<MultiResult>> responses = old.stream()
+        List<TaskRecord> prunableTasks = cache.prunable(endedBefore, limits.finishedTasks(), atMost);
+        List<CompletableFuture<MultiResult>> responses = prunableTasks.stream()
                 .map(task -> delete(task, layout.idempotencyKeyPath(task)))
                 .toList();
         int deleted = 0;
-        int unresolved = 0;
+        int deletedFailures = 0;
         for (int i = 0; i < responses.size(); i++) {
             MultiResult written = deadline.get(responses.get(i));
-            if (written.code() == Code.NONODE && layout.idempotencyKeyPath(old.get(i)) != null) {
+            if (written.code() == Code.NONODE && layout.idempotencyKeyPath(prunableTasks.get(i)) != null) {
                 // The key's znode, and possibly the task's znode, was already deleted.
-                written = deadline.get(delete(old.get(i), null));
+                written = deadline.get(delete(prunableTasks.get(i), null));
             }
             if (written.isOk()) {
                 deleted++;
-                unresolved += old.get(i).failedAt() == null ? 0 : 1;
+                deletedFailures += prunableTasks.get(i).failedAt() == null ? 0 : 1;
             }
         }
-        if (unresolved > 0) {
+        if (deletedFailures > 0) {
             log.warn(
                     "Deleted the {} oldest failed tasks although they were not dismissed, because the task store in ZooKeeper"
                             + " keeps at most {} finished tasks. The deleted tasks can no longer be retried."
                             + " Retry or dismiss (acknowledge) the remaining failed tasks in the console or at /actuator/ha/durable.",
-                    unresolved,
+                    deletedFailures,
                     limits.finishedTasks());
         }
         return deleted;
