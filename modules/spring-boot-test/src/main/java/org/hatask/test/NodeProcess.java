@@ -204,7 +204,10 @@ final class NodeProcess {
         try {
             taskStore.releaseWorker();
         } catch (RuntimeException e) {
-            log.warn("The lease of node {} could not be released and has to expire: {}", id, e.toString());
+            log.warn(
+                    "The lease of node {} could not be released, so its durable tasks restart only after ha.durable.lease: {}",
+                    id,
+                    e.toString());
         }
     }
 

@@ -58,11 +58,11 @@ final class CompositeShape<T> extends Shape {
 
     @Override
     @SuppressWarnings("unchecked")
-    long remainingAfter(Object value, long available) throws ValueCodecException {
+    long subtractMaxLength(Object value, long available) throws ValueCodecException {
         long left = available - MAX_SCALAR_LENGTH;
         for (Object part : extractor.extract((T) value)) {
             if (part != null && left >= 0) {
-                left = positions[0].shape(part.getClass()).remainingAfter(part, left);
+                left = positions[0].shape(part.getClass()).subtractMaxLength(part, left);
             }
         }
         return left;

@@ -79,8 +79,8 @@ final class ObjectShape extends Shape {
     }
 
     @Override
-    long remainingAfter(Object value, long available) throws ValueCodecException {
-        return StateField.remainingAfter(fields, value, available);
+    long subtractMaxLength(Object value, long available) throws ValueCodecException {
+        return StateField.subtractMaxLength(fields, value, available);
     }
 
     @Override

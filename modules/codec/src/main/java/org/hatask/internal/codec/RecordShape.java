@@ -63,8 +63,8 @@ final class RecordShape extends Shape {
     }
 
     @Override
-    long remainingAfter(Object value, long available) throws ValueCodecException {
-        return StateField.remainingAfter(fields, value, available);
+    long subtractMaxLength(Object value, long available) throws ValueCodecException {
+        return StateField.subtractMaxLength(fields, value, available);
     }
 
     @Override

@@ -43,7 +43,7 @@ final class ScalarShape<T> extends Shape {
     }
 
     @Override
-    long remainingAfter(Object value, long available) {
+    long subtractMaxLength(Object value, long available) {
         if (value instanceof BigDecimal number
                         && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
                 || value instanceof BigInteger integer && integer.bitLength() > JdkValues.MAX_DIGITS) {

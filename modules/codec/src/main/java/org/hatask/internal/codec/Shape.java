@@ -80,7 +80,7 @@ abstract class Shape {
      *
      * @return the remaining bytes; negative if the value may be too long, or cannot be written
      */
-    long remainingAfter(Object value, long available) throws ValueCodecException {
+    long subtractMaxLength(Object value, long available) throws ValueCodecException {
         return available - MAX_SCALAR_LENGTH;
     }
 

@@ -97,7 +97,7 @@ public final class StateFormat {
         }
         Optional<Shape> shape = immutableShapes.computeIfAbsent(value.getClass(), this::immutableShape);
         try {
-            return shape.isPresent() && shape.get().remainingAfter(value, maxLength) >= 0;
+            return shape.isPresent() && shape.get().subtractMaxLength(value, maxLength) >= 0;
         } catch (ValueCodecException | StackOverflowError e) {
             return false;
         }

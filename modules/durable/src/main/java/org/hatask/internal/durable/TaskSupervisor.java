@@ -215,7 +215,7 @@ final class TaskSupervisor implements ClusterListener {
             Duration jump = Duration.between(before, time).minusNanos(nanos - lastTimeNanos);
             if (jump.compareTo(MAX_CLOCK_JUMP) > 0) {
                 log.warn(
-                        "The clock of the task store jumped forward by {}. Lease expiry is suspended for {}, so that all "
+                        "The clock of the task store jumped forward by {}. The recovery of tasks from lost nodes by lease expiry is delayed for {}, so that all "
                                 + "nodes can renew their leases",
                         Durations.format(jump),
                         Durations.format(lease.length()));

@@ -93,7 +93,8 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                     || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(
                         "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with "
-                                + "the state '{}'. The task is ignored. Fix the row and remove the prefix from its state, or "
+                                + "the state '{}'. The task is ignored. Fix the row and remove the prefix "
+                                + TaskRows.QUARANTINE_PREFIX + " from its state, or "
                                 + "delete the row",
                         clean(row.task()),
                         clean(row.id()),

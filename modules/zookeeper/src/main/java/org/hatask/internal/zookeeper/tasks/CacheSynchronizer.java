@@ -679,7 +679,9 @@ final class CacheSynchronizer implements AutoCloseable {
                         } catch (RuntimeException | Error e) {
                             HeapGuard.awaitAvailable();
                             markUnsynced("an unexpected error: " + e, false);
-                            log.error("Unexpected error in the ZooKeeper task store. All tasks will be reloaded", e);
+                            log.error(
+                                    "Unexpected error in the ZooKeeper task store. This node reloads its cache of the tasks from ZooKeeper; no task runs again because of this",
+                                    e);
                         }
                     },
                     delay.toNanos(),
