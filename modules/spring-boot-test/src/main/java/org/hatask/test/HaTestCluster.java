@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.internal.cluster.ClusterState;
@@ -163,17 +164,24 @@ public final class HaTestCluster {
             TaskStore store = memoryStores.computeIfAbsent(
                     environment.getRequiredProperty("ha.cluster"),
                     cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
-            // A primary bean, so that it also replaces a custom store. The nodes share the store, so no node may close
-            // it.
-            RootBeanDefinition definition =
-                    new RootBeanDefinition(TaskStore.class, () -> taskStoreConnection.wrap(store));
-            definition.setPrimary(true);
-            definition.setDestroyMethodName("");
-            ((BeanDefinitionRegistry) beans).registerBeanDefinition("haTestTaskStore", definition);
+            registerMemoryStore(context, taskStoreConnection.wrap(store));
         }
         // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
         // task metrics.
         context.addBeanFactoryPostProcessor(beanFactory -> beanFactory.registerSingleton("haTestRuns", observer));
+    }
+
+    /** Registers the shared store so that it replaces a custom store, unless that store is {@code @Primary}. */
+    private static void registerMemoryStore(ConfigurableApplicationContext context, TaskStore store) {
+        RootBeanDefinition definition = new RootBeanDefinition(TaskStore.class, () -> store);
+        definition.setPrimary(true);
+        definition.setDestroyMethodName(""); // The nodes share the store, so no node may close it.
+        ((BeanDefinitionRegistry) context.getBeanFactory()).registerBeanDefinition("haTestTaskStore", definition);
+        context.addBeanFactoryPostProcessor(
+                beans -> definition.setPrimary(Stream.of(beans.getBeanNamesForType(TaskStore.class, true, false))
+                        .filter(beans::containsBeanDefinition)
+                        .map(beans::getBeanDefinition)
+                        .noneMatch(other -> other != definition && other.isPrimary())));
     }
 
     private static boolean usesDatabaseForTasks(Environment environment) {
