@@ -112,10 +112,13 @@ class SpringSchedulingTest {
     private static ConfigurableApplicationContext node;
 
     @BeforeAll
-    static void start() {
+    static void start(CapturedOutput output) {
         node = TestNodes.application(Application.class)
                 .properties("ha.enabled=false", TestNodes.ALL_AUTO_CONFIGURATIONS)
                 .run();
+        // The warning is logged once. If that happened during another test, only that test's capture would have it.
+        await().atMost(TestNodes.TIMEOUT)
+                .until(() -> output.toString().contains("is called by Spring's TaskScheduler"));
     }
 
     @AfterAll
@@ -151,9 +154,7 @@ class SpringSchedulingTest {
 
     @Test
     void passingATaskToSpringsSchedulerLogsThatEachNodeRunsIt(CapturedOutput output) {
-        await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> assertThat(output)
-                .contains("Task count-stock is called by Spring's TaskScheduler"));
-
+        assertThat(output).contains("Task count-stock is called by Spring's TaskScheduler");
         assertThat(output).doesNotContain("Task tick is called", "Task greet is called");
     }
 }

@@ -124,8 +124,10 @@ class HostileRowsTest {
     @Test
     void aRowThatNamesAForeignClassParksItsTask() {
         String opener = error("{'.type':'org.apache.catalina.connector.ClientAbortException','.with':['m']}");
-        String tree =
-                "{'.type':'tools.jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
+        // Only Spring Boot 4 has Jackson 3.
+        String jackson = ClassUtils.isPresent("tools.jackson.databind.JsonNode", null) ? "tools" : "com.fasterxml";
+        String tree = "{'.type':'" + jackson
+                + ".jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
         assertParked("[" + opener + "," + tree + "]", "neither in the task's signature");
     }

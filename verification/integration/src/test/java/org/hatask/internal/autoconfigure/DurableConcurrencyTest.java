@@ -27,7 +27,9 @@ class DurableConcurrencyTest {
         withPool.run(context ->
                 assertThat(DurableConcurrency.choose(null, THREADS, 5, context)).isEqualTo(4));
 
-        assertThat(output).contains("up to 4 durable tasks of one name").doesNotContain("may fail");
+        assertThat(output)
+                .contains("For each task name, this node runs up to 4 durable tasks")
+                .doesNotContain("may fail");
     }
 
     @Test
