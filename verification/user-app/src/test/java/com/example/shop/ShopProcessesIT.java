@@ -125,6 +125,8 @@ class ShopProcessesIT {
             assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             Map<String, Long> before = threads(port);
             assertThat(before).containsKey("ha-link-timer-#");
+            // This pool grows on demand, to one thread for each direction. A leak in both restarts would make three.
+            before.merge("ha-link-write-#", 2L, Math::max);
 
             for (int restart = 1; restart <= 2; restart++) {
                 String incarnation = incarnation().orElseThrow();
