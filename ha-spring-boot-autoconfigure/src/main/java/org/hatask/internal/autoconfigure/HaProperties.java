@@ -164,7 +164,10 @@ public record HaProperties(
      * node exists.
      */
     NodeProperties ownNode() {
-        return enabled ? node : new NodeProperties(node.id(), node.host(), true, true, node.weight(), node.zone());
+        return enabled
+                ? node
+                : new NodeProperties(
+                        node.id(), node.host(), node.port(), node.scheme(), true, true, node.weight(), node.zone());
     }
 
     /**
@@ -228,6 +231,10 @@ public record HaProperties(
      * @param id name of this node, which must stay the same after a restart. Defaults to host and port
      * @param host host name or address at which other nodes reach this node. Defaults to server.address if set, to the
      *     loopback address if all nodes are on this machine, and otherwise to the first non-loopback address
+     * @param port port at which other nodes reach this node, if a container or a proxy maps the web server's port.
+     *     Defaults to the port of the web server
+     * @param scheme http or https: how other nodes connect to this node, if a proxy in front of the node terminates
+     *     TLS. Defaults to the scheme of the web server
      * @param masterEligible whether this node may become master
      * @param acceptsTasks whether this node executes tasks. If false, the node only calls tasks on other nodes
      * @param weight share of the work relative to other nodes, at least 1. Used by the strategies weighted and
@@ -237,6 +244,8 @@ public record HaProperties(
     public record NodeProperties(
             @Nullable String id,
             @Nullable String host,
+            @Nullable Integer port,
+            @Nullable String scheme,
             @DefaultValue("true") boolean masterEligible,
             @DefaultValue("true") boolean acceptsTasks,
             @DefaultValue("1") int weight,
@@ -249,7 +258,10 @@ public record HaProperties(
                     isBlank(host) || isHost(String.valueOf(host)),
                     "ha.node.host",
                     host,
-                    "a host name of letters, digits, hyphens and dots, or an address, without a port");
+                    "a host name of letters, digits, hyphens and dots, or an address, without a port (see ha.node.port)");
+            require(port == null || port >= 1 && port <= 65535, "ha.node.port", port, "between 1 and 65535");
+            scheme = isBlank(scheme) ? null : String.valueOf(scheme).toLowerCase(Locale.ROOT);
+            require(scheme == null || scheme.matches("https?"), "ha.node.scheme", scheme, "http or https");
         }
 
         private static boolean isHost(String text) {

@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.link.MemoryPort;
@@ -86,7 +87,7 @@ final class NodeIdentity {
         if (StringUtils.hasText(properties.id())) {
             return properties.id();
         }
-        String port = environment.getProperty("server.port", "8080");
+        String port = Objects.toString(properties.port(), environment.getProperty("server.port", "8080"));
         boolean hasFixedPort =
                 context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null && !port.equals("0");
         return host.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
@@ -127,8 +128,10 @@ final class NodeIdentity {
     }
 
     private URI uri(EmbeddedServer.RunningServer server, String path) {
-        String scheme = ServerTls.of(context.getEnvironment()) != null ? "https" : "http";
-        return URI.create(scheme + "://" + bracketed(host) + ":" + server.port() + path);
+        String serverScheme = ServerTls.of(context.getEnvironment()) != null ? "https" : "http";
+        String scheme = Objects.requireNonNullElse(properties.scheme(), serverScheme);
+        int port = Objects.requireNonNullElse(properties.port(), server.port());
+        return URI.create(scheme + "://" + bracketed(host) + ":" + port + path);
     }
 
     /** Returns a unique address. Nodes in the same process need no server to reach each other. */
