@@ -17,6 +17,30 @@ final class ClusterKeyLookup {
     private ClusterKeyLookup() {}
 
     /**
+     * Returns the keys of this node, or {@link ClusterKeys#NONE} if the node has no key and needs none. With a database,
+     * only links need a key. With ZooKeeper, the key also signs stored tasks and admits nodes to embedded servers.
+     *
+     * @param listens whether the application has a web server that listens on a port
+     * @throws MissingSecretException if a required secret is missing
+     */
+    static ClusterKeys find(HaProperties properties, CoordinationEndpoint endpoint, boolean listens) {
+        if (properties.coordination().type() != HaProperties.CoordinationProperties.CoordinationType.JDBC) {
+            return find(properties.security(), endpoint);
+        }
+        if (!properties.link().enabled()) {
+            return ClusterKeys.NONE;
+        }
+        try {
+            return find(properties.security(), endpoint);
+        } catch (MissingSecretException e) {
+            if (listens) {
+                throw e.orWithoutLinks();
+            }
+            return ClusterKeys.NONE;
+        }
+    }
+
+    /**
      * Returns the cluster key, followed by the other keys that this node accepts during a key rotation.
      *
      * @throws MissingSecretException if the nodes may be on several machines and the key or the ZooKeeper

@@ -2,6 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.server.WebServer;
+import org.springframework.context.ApplicationContext;
 
 /**
  * Gives access to the application's embedded web server, whose context type differs between Spring Boot 3 and 4. An
@@ -13,6 +14,15 @@ public interface EmbeddedServer {
     /** Returns the server, or null until the server is running. Thread-safe. */
     @Nullable
     RunningServer runningServer();
+
+    /** Returns whether the application has an embedded server that is configured to listen on a port. */
+    static boolean willListen(ApplicationContext context) {
+        return context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null
+                && !context.getEnvironment()
+                        .getProperty("server.port", "")
+                        .strip()
+                        .startsWith("-");
+    }
 
     /**
      * Describes a running web server. Other classes use this record instead of Spring Boot's {@code WebServer}, which

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.hatask.HaCluster;
+import org.hatask.PrimaryOnly;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.MasterElection;
@@ -52,6 +53,7 @@ import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.lifecycle.MasterRole;
 import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -116,6 +118,7 @@ public class HaAutoConfiguration {
                         beans.getBean(TaskInvoker.class),
                         beans.getBean(ClusterState.class),
                         beans.getBean(StoreGroups.class),
+                        beans.getBean(Coordination.class),
                         beans.getBean(DurableTasks.class),
                         schedulerThreadPrefixes(beans)));
     }
@@ -476,6 +479,18 @@ public class HaAutoConfiguration {
                 task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),
                 properties.strategy() == HaProperties.ElectionMode.MANUAL);
+    }
+
+    @Bean
+    WorkerKeepAlive haWorkerKeepAlive(
+            HaProperties properties, NodeIdentity identity, TaskRegistrar registrar, ApplicationContext context) {
+        boolean inMemory = context.getBeanNamesForType(MemoryNetwork.class, true, false).length > 0;
+        return new WorkerKeepAlive(
+                context,
+                identity.id(),
+                !inMemory && properties.ownNode().acceptsTasks(),
+                () -> registrar.registry().all().stream().anyMatch(task -> task.isDurable() || task.scheduled())
+                        || context.getBeanNamesForAnnotation(PrimaryOnly.class).length > 0);
     }
 
     @Bean

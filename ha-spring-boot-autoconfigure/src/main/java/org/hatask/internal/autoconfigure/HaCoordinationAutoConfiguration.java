@@ -149,8 +149,8 @@ public class HaCoordinationAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    ClusterKeys haClusterKeys(HaProperties properties, CoordinationEndpoint endpoint) {
-        return ClusterKeyLookup.find(properties.security(), endpoint);
+    ClusterKeys haClusterKeys(HaProperties properties, CoordinationEndpoint endpoint, ApplicationContext context) {
+        return ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
     }
 
     /**

@@ -18,6 +18,7 @@ import org.hatask.internal.link.MemoryPort;
 import org.hatask.internal.link.NodeReport;
 import org.hatask.internal.link.ReactiveLinkServer;
 import org.hatask.internal.link.TaskReceiver;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -135,11 +136,12 @@ public class HaLinkAutoConfiguration {
          * exception for links.
          */
         @Bean
-        FilterRegistrationBean<LinkServer> haLinkServer(LinkTransport transport) {
+        FilterRegistrationBean<LinkServer> haLinkServer(LinkTransport transport, HaProperties properties) {
             FilterRegistrationBean<LinkServer> registration = new FilterRegistrationBean<>(new LinkServer(transport));
             registration.addUrlPatterns(LinkServer.PATH);
             registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
             registration.setAsyncSupported(true);
+            registration.setEnabled(properties.link().enabled());
             return registration;
         }
 
@@ -161,9 +163,11 @@ public class HaLinkAutoConfiguration {
     @ConditionalOnClass(name = "reactor.netty.http.server.HttpServer")
     static class ReactiveLinkConfiguration {
 
+        /** Returns null if links are off. A condition would be fixed at build time by Spring AOT. */
         @Bean
-        ReactiveLinkServer haLinkServer(LinkTransport transport, ApplicationContext context) {
-            return new ReactiveLinkServer(transport, context);
+        @Nullable
+        ReactiveLinkServer haLinkServer(LinkTransport transport, ApplicationContext context, HaProperties properties) {
+            return properties.link().enabled() ? new ReactiveLinkServer(transport, context) : null;
         }
 
         @Bean

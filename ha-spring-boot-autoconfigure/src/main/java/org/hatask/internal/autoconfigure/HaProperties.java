@@ -651,6 +651,8 @@ public record HaProperties(
     /**
      * Properties of the links between nodes.
      *
+     * @param enabled whether this node opens and accepts links. Without links, the node takes part in the election and
+     *     executes schedules and durable tasks, but its direct calls run only on this node
      * @param heartbeatInterval time between two heartbeats. After three missed heartbeats, the other node is
      *     considered unreachable
      * @param connectTimeout timeout for connecting and authenticating with the cluster key
@@ -661,6 +663,7 @@ public record HaProperties(
      * @param ssl TLS settings of outgoing links
      */
     public record LinkProperties(
+            @DefaultValue("true") boolean enabled,
             @DefaultValue("1s") Duration heartbeatInterval,
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("16MB") DataSize maxMessageSize,

@@ -10,12 +10,15 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.link.ClusterKeys;
 import org.hatask.internal.link.MemoryPort;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.cloud.commons.util.InetUtilsProperties;
@@ -88,8 +91,7 @@ final class NodeIdentity {
             return properties.id();
         }
         String port = Objects.toString(properties.port(), environment.getProperty("server.port", "8080"));
-        boolean hasFixedPort =
-                context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null && !port.equals("0");
+        boolean hasFixedPort = EmbeddedServer.willListen(context) && !port.equals("0");
         return host.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
     }
 
@@ -103,28 +105,43 @@ final class NodeIdentity {
     }
 
     /**
-     * Returns the description that other nodes see. If the web server cannot accept links (connections from other
-     * nodes), the node cannot become master and accepts no tasks.
+     * Returns the description that other nodes see, including the directions in which this node uses links (connections
+     * between nodes). A node without links still executes schedules and durable tasks, and may become master.
      */
     Node complete() {
         EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
         EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
+        boolean linksEnabled = context.getBean(HaProperties.class).link().enabled();
         if (context.getBeanProvider(MemoryPort.class).getIfAvailable() != null) {
-            return node(inMemory(server), properties.masterEligible(), properties.acceptsTasks());
+            return node(inMemory(server), linksEnabled ? NodeLinks.BOTH : NodeLinks.NONE);
         }
         LinkServerAdapter adapter =
                 context.getBeanProvider(LinkServerAdapter.class).getIfAvailable();
-        String reason = unreachableReason(server, adapter);
-        if (reason != null || server == null || adapter == null) {
-            String message = "Node {} only calls tasks on other nodes, executes none and is never master, because {}";
-            if (properties.acceptsTasks()) {
-                log.warn(message + ". If that is intended, set ha.node.accepts-tasks=false", id, reason);
-            } else {
-                log.info(message, id, reason);
-            }
-            return node(URI.create("http://" + bracketed(host)), false, false);
+        boolean listens = server != null && server.port() >= 0;
+        URI uri = server != null && listens
+                ? uri(server, adapter == null ? "" : adapter.path())
+                : URI.create("http://" + bracketed(host));
+        if (!linksEnabled) {
+            log.info("Node {} uses no links (ha.link.enabled=false), so its direct calls run only on this node", id);
+            return node(uri, NodeLinks.NONE);
         }
-        return node(uri(server, adapter.path()), properties.masterEligible(), properties.acceptsTasks());
+        String reason = unreachableReason(server, adapter);
+        if (reason == null) {
+            return node(uri, NodeLinks.BOTH);
+        }
+        boolean hasKey = context.getBean(ClusterKeys.class) != ClusterKeys.NONE;
+        // An unsuitable web server is probably a mistake, whereas an application without a server is a worker.
+        log.atLevel(listens && properties.acceptsTasks() ? Level.WARN : Level.INFO)
+                .log(
+                        "Node {} receives no direct calls from other nodes, because {}. Schedules and durable tasks are not affected{}",
+                        id,
+                        reason,
+                        hasKey ? "" : ". Without ha.security.key, its own direct calls run only on this node");
+        return node(uri, hasKey ? NodeLinks.OUTGOING : NodeLinks.NONE);
+    }
+
+    private Node node(URI uri, NodeLinks links) {
+        return node(uri, properties.masterEligible(), properties.acceptsTasks()).withLinks(links);
     }
 
     private URI uri(EmbeddedServer.RunningServer server, String path) {
@@ -144,7 +161,7 @@ final class NodeIdentity {
     private static @Nullable String unreachableReason(
             EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter adapter) {
         if (server == null || server.port() < 0) {
-            return "it has no running web server. Add spring-boot-starter-web or spring-boot-starter-webflux";
+            return "it has no running web server";
         }
         return adapter != null
                 ? adapter.unsupportedReason(server)

@@ -183,19 +183,14 @@ class EveryServerTest {
 
     @Test
     @Order(3)
-    void aNodeWithoutAWebServerOnlyCallsAndLogsWhy() {
+    void aNodeWithoutAWebServerLogsThatItReceivesNoDirectCalls() {
         for (ServerKind kind : ServerKind.values()) {
             assertThat(nodes.get(kind).log().stream()
-                            .filter(line -> line.contains("only calls tasks"))
+                            .filter(line -> line.contains("receives no direct calls"))
                             .toList())
                     .as("log of %s", kind)
                     .hasSize(kind.isServer() ? 0 : 1)
-                    .allSatisfy(line -> assertThat(line)
-                            .contains(
-                                    "WARN",
-                                    "Node " + kind.id(),
-                                    "it has no running web server",
-                                    "spring-boot-starter-web"));
+                    .allSatisfy(line -> assertThat(line).contains("Node " + kind.id(), "it has no running web server"));
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.Role;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.standby.StandbyStatus;
 import org.jspecify.annotations.Nullable;
@@ -291,6 +292,7 @@ public record HaReport(
      * @param health the member's health according to this node's failure detection
      * @param masterEligible whether the member may become master
      * @param acceptsTasks whether the member executes tasks
+     * @param links the directions in which the member uses links
      * @param weight the member's relative share of the work
      * @param zone the member's zone, or null
      * @param totals the member's statistics; null if the member has not responded recently
@@ -313,6 +315,7 @@ public record HaReport(
             HealthInfo health,
             boolean masterEligible,
             boolean acceptsTasks,
+            NodeLinks links,
             int weight,
             @Nullable String zone,
             @Nullable CallTotals totals,

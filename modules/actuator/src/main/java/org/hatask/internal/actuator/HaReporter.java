@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.Role;
@@ -20,6 +22,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
+import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
@@ -170,12 +173,18 @@ public final class HaReporter {
                 coordination(),
                 failureDetection(),
                 standby.get(),
-                registry.get().all().stream()
-                        .filter(task -> !task.isStored())
-                        .map(TaskDefinition::role)
-                        .collect(Collectors.toSet()),
+                roles(task -> !task.isStored()),
+                roles(TaskDefinition::isStored),
+                MissingLinks.findBlockedCalls(view, registry.get().all()),
                 durable.get(),
                 supervisor.failure());
+    }
+
+    private Set<Role> roles(Predicate<TaskDefinition> selection) {
+        return registry.get().all().stream()
+                .filter(selection)
+                .map(TaskDefinition::role)
+                .collect(Collectors.toSet());
     }
 
     private List<HaReport.MasterChangeInfo> history() {

@@ -71,6 +71,7 @@ final class MemberReporter {
                 health(node),
                 node.masterEligible(),
                 node.acceptsTasks(),
+                node.links(),
                 node.weight(),
                 node.zone(),
                 statistics.totalsOf(node.id()),

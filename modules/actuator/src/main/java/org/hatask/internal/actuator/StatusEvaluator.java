@@ -15,6 +15,7 @@ import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskStoreOutage;
@@ -46,6 +47,8 @@ final class StatusEvaluator {
      * @param masterless the current period without a master, or null
      * @param manualElection whether an operator chooses the master
      * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
+     * @param storedRoles the roles of the application's durable and scheduled tasks
+     * @param blockedCalls the direct calls that this node cannot make for lack of links
      * @param durable the status of durable tasks, or null if the application has none
      * @param engineFailure the failure of this node's engine, or null
      */
@@ -62,6 +65,8 @@ final class StatusEvaluator {
             HaReport.FailureDetectionInfo failureDetection,
             @Nullable StandbyStatus standby,
             Set<Role> roles,
+            Set<Role> storedRoles,
+            MissingLinks.@Nullable BlockedCalls blockedCalls,
             @Nullable DurableStatus durable,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
@@ -86,6 +91,7 @@ final class StatusEvaluator {
         if (input.durable() != null) {
             checkDurableTasks(input.durable());
         }
+        checkBlockedCalls();
         checkCoordination();
         input.members().forEach(this::checkMember);
         input.departed().stream()
@@ -262,6 +268,7 @@ final class StatusEvaluator {
                                 "The task store does not respond: " + outage.problem(),
                                 outage.since(),
                                 "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost"));
+        checkDurableRoles();
         durable.failures()
                 .forEach(failed -> warn(
                         Runbook.TASKS_FAILED,
@@ -306,6 +313,51 @@ final class StatusEvaluator {
         }
     }
 
+    /** Checks that stored tasks have a node. A node claims such tasks from the store, so reachability does not matter. */
+    private void checkDurableRoles() {
+        List<Role> withoutNode = input.storedRoles().stream()
+                .filter(role -> input.members().stream().noneMatch(node -> claimsTasks(node, role)))
+                .sorted()
+                .toList();
+        boolean noneCanRun = !withoutNode.isEmpty()
+                && withoutNode.size() == input.storedRoles().size();
+        if (noneCanRun) {
+            canRun.put(TaskCategory.DURABLE, false);
+        }
+        // A missing master has a concern of its own.
+        withoutNode.stream()
+                .filter(role -> role != Role.MASTER)
+                .forEach(role -> concerns.add(new Concern(
+                        noneCanRun ? Severity.CRITICAL : Severity.WARNING,
+                        null,
+                        "No node executes durable or scheduled " + role + " tasks",
+                        null,
+                        "Start or resume a node" + (role == Role.WORKER ? " other than the master" : "")
+                                + ". The tasks wait and are not lost",
+                        Runbook.NO_NODE_FOR_TASKS.anchor())));
+    }
+
+    private boolean claimsTasks(HaReport.MemberInfo node, Role role) {
+        if (role == Role.MASTER) {
+            return input.masterless() == null && isMaster(node) || !node.leads().isEmpty();
+        }
+        return node.acceptsTasks() && node.state().equals("UP") && (role != Role.WORKER || !isMaster(node));
+    }
+
+    private void checkBlockedCalls() {
+        MissingLinks.BlockedCalls blocked = input.blockedCalls();
+        if (blocked != null) {
+            concerns.add(new Concern(
+                    blocked.intended() ? Severity.INFO : Severity.WARNING,
+                    input.self().id(),
+                    "cannot make direct calls of " + OneLine.of(String.join(", ", blocked.tasks()), MAX_ERROR_LENGTH)
+                            + ": " + blocked.reason(),
+                    null,
+                    blocked.remedy(),
+                    Runbook.CALLS_WITHOUT_LINK.anchor()));
+        }
+    }
+
     private boolean isMaster(HaReport.MemberInfo node) {
         HaReport.MasterInfo master = input.master();
         return master != null
@@ -326,6 +378,7 @@ final class StatusEvaluator {
         String blockedCategories = formatCategories(false);
         return blockedCategories.isEmpty()
                 ? "All tasks can run"
+                        + (input.blockedCalls() == null ? "" : ", but some direct calls from this node fail")
                 : runnableCategories.isEmpty()
                         ? "No task can run"
                         : blockedCategories + " tasks cannot run, " + runnableCategories + " tasks can";

@@ -16,6 +16,7 @@ import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.durable.UnrunnableTasks;
@@ -60,6 +61,8 @@ class StatusEvaluatorTest {
                         failureDetection,
                         null,
                         Set.of(Role.MASTER, Role.ANY),
+                        Set.of(),
+                        null,
                         durable,
                         null),
                 firstSeen);
@@ -84,6 +87,7 @@ class StatusEvaluatorTest {
                 health,
                 true,
                 true,
+                NodeLinks.BOTH,
                 1,
                 null,
                 null,

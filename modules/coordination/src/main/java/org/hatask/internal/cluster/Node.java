@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the name of the node, which survives a restart
  * @param incarnation a random value that identifies one run of the process
- * @param uri the address of the node's application, without the path of the link
+ * @param uri the address of the node's application, without the path of the link; only the host if the node has no web server
  * @param state whether the node is up, stopping or drained
  * @param masterEligible whether the node may become master
  * @param acceptsTasks false if the node only dispatches calls
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the node's tasks, see {@link NodeTasks}; null if the record has no list, in which case only a call reveals whether the node
  *     has a task
  * @param version the version of the application, or null; decides which node's schedule settings apply
+ * @param links the directions in which the node uses links
  */
 public record Node(
         String id,
@@ -36,9 +38,12 @@ public record Node(
         @Nullable String zone,
         Instant startedAt,
         @Nullable Map<String, Integer> tasks,
-        @Nullable String version) {
+        @Nullable String version,
+        NodeLinks links) {
 
     public Node {
+        // A stored record may lack the field.
+        links = Objects.requireNonNullElse(links, NodeLinks.BOTH);
         // Sorted, so that equal nodes serialize to equal bytes.
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
     }
@@ -54,7 +59,19 @@ public record Node(
             int weight,
             @Nullable String zone,
             Instant startedAt) {
-        this(id, incarnation, uri, state, masterEligible, acceptsTasks, weight, zone, startedAt, null, null);
+        this(
+                id,
+                incarnation,
+                uri,
+                state,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                null,
+                null,
+                NodeLinks.BOTH);
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -62,10 +79,19 @@ public record Node(
         return id.equals(other.id) && incarnation.equals(other.incarnation);
     }
 
-    /** Returns whether other nodes can open a link to this node. A node without a web server publishes only its host. */
+    /** Returns whether other nodes can open a link to this node. */
     public boolean acceptsLinks() {
-        // A port or a path shows that there is a web server.
-        return uri.getPort() >= 0 || !"".equals(uri.getPath());
+        return links == NodeLinks.BOTH;
+    }
+
+    /** Returns whether this node may open a link to the target. */
+    public boolean canDial(Node target) {
+        return links != NodeLinks.NONE && target.acceptsLinks();
+    }
+
+    /** Returns whether a direct call of this node can get to the target, which may be this node. */
+    public boolean canCall(Node target) {
+        return canDial(target) || isSameProcessAs(target);
     }
 
     /** Returns whether tasks may be sent to this node. */
@@ -91,17 +117,66 @@ public record Node(
 
     public Node withState(NodeState newState) {
         return new Node(
-                id, incarnation, uri, newState, masterEligible, acceptsTasks, weight, zone, startedAt, tasks, version);
+                id,
+                incarnation,
+                uri,
+                newState,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                tasks,
+                version,
+                links);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
         return new Node(
-                id, incarnation, uri, state, masterEligible, acceptsTasks, weight, zone, startedAt, newTasks, version);
+                id,
+                incarnation,
+                uri,
+                state,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                newTasks,
+                version,
+                links);
     }
 
     public Node withVersion(@Nullable String newVersion) {
         return new Node(
-                id, incarnation, uri, state, masterEligible, acceptsTasks, weight, zone, startedAt, tasks, newVersion);
+                id,
+                incarnation,
+                uri,
+                state,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                tasks,
+                newVersion,
+                links);
+    }
+
+    public Node withLinks(NodeLinks newLinks) {
+        return new Node(
+                id,
+                incarnation,
+                uri,
+                state,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                tasks,
+                version,
+                newLinks);
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -58,7 +58,7 @@ record CommandRules(boolean operatorChoosesMaster) {
         if (!node.masterEligible() || !node.acceptsTasks()) {
             return Optional.of("Node " + node.id() + " cannot become master: "
                     + (node.masterEligible() ? "ha.node.accepts-tasks" : "ha.node.master-eligible")
-                    + " is false on that node, or the node cannot accept links. See the log of that node.");
+                    + " is false on that node.");
         }
         if (commands.isDrained(node.id())) {
             return Optional.of("Node " + node.id() + " is drained: resume it first.");

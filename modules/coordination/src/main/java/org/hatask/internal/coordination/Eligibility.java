@@ -26,7 +26,7 @@ record Eligibility(EligibilityStatus status, String cause) {
         DEFERS,
         /** This node prefers not to be master, and another node can lead. */
         PREFERS_OTHERS,
-        /** This node must not be master: the node is drained, demoted, stopping or not eligible, or another process uses the node's id. */
+        /** This node must not be master: the node is drained, demoted, stopping or not eligible, another process uses the node's id, or the node accepts no links and another candidate does. */
         BARRED,
         /** This node is not a member at the moment, and keeps its current part in the election. */
         NOT_A_MEMBER
@@ -61,10 +61,28 @@ record Eligibility(EligibilityStatus status, String cause) {
                     .orElseGet(() -> new Eligibility(EligibilityStatus.NOT_A_MEMBER, ""));
         }
         boolean anotherCanLead = view.canAnotherNodeBecomeMaster();
-        if (preferOthersReason != null && anotherCanLead) {
+        Optional<Node> withLinks = findCandidateWithLinks(view);
+        // A node without links leaves the mastership to this node, so this node must not wait for such a node.
+        if (preferOthersReason != null && (self.acceptsLinks() ? withLinks.isPresent() : anotherCanLead)) {
             return new Eligibility(EligibilityStatus.PREFERS_OTHERS, preferOthersReason);
         }
-        return ofAppointment(view, view.commands().appointment(), anotherCanLead, appointmentExpired);
+        Eligibility eligibility =
+                ofAppointment(view, view.commands().appointment(), anotherCanLead, appointmentExpired);
+        // Other nodes cannot call a master that accepts no links. Only an operator overrides this preference.
+        return eligibility.status() == EligibilityStatus.ELECTABLE && !self.acceptsLinks() && withLinks.isPresent()
+                ? new Eligibility(
+                        EligibilityStatus.BARRED,
+                        withLinks.get().id() + " accepts links and " + self.id() + " does not")
+                : eligibility;
+    }
+
+    /** Returns another member that accepts links, may become master, and has not been demoted. */
+    private static Optional<Node> findCandidateWithLinks(ClusterView view) {
+        OperatorCommands.Appointment appointment = view.commands().appointment();
+        return view.members().stream()
+                .filter(node -> node.acceptsLinks() && node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
+                .filter(node -> appointment == null || !appointment.demotes(node))
+                .findFirst();
     }
 
     /** Describes the conflict if another process is registered under this node's id, so that other nodes cannot find this node. */

@@ -314,7 +314,8 @@ final class Execution {
     }
 
     private List<Node> allowed(ClusterView view, List<Node> nodes) {
-        return localOnly ? nodes.stream().filter(view.self()::isSameProcessAs).toList() : nodes;
+        Node self = view.self();
+        return RoleRouter.filter(nodes, localOnly ? self::isSameProcessAs : self::canCall);
     }
 
     /** Returns the partition of the call. The result is not cached, because a group's partition count may change. */
@@ -432,6 +433,14 @@ final class Execution {
         }
         boolean noCandidate = capableNodes.isEmpty();
         if (noCandidate) {
+            boolean elected = environment.masterWaitPolicy() == MasterWaitPolicy.ELECTED;
+            Optional<String> missingLinks = untilInterrupted
+                    ? Optional.empty()
+                    : MissingLinks.reasonNotToWait(view, task, partition(view), elected);
+            if (missingLinks.isPresent()) {
+                return failUndispatched(
+                        noNodeError("Task " + task + " (" + taskId + ") was not executed. " + missingLinks.get()));
+            }
             allNodesOnlyBusy = false;
         }
         // If the nodes are only busy, a top-level call waits until its deadline.
@@ -513,6 +522,10 @@ final class Execution {
                     task.name(),
                     taskId);
         }
+        return noNodeError(why);
+    }
+
+    private HaException noNodeError(String why) {
         return task.role() == Role.MASTER
                 ? new NoMasterException(why, task.name(), taskId)
                 : new NoNodeAvailableException(why, task.name(), taskId);

@@ -14,6 +14,7 @@ import org.hatask.OffRole;
 import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.execute.Nesting;
@@ -51,6 +52,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param invoker recognizes the executor's own calls, which must not be dispatched again
      * @param cluster supplies the view of the cluster
      * @param mastership reports whether this node is the master
+     * @param coordination reports whether the view of the cluster is current
      * @param durable stores durable calls
      * @param schedulers the thread name prefixes of Spring's schedulers
      */
@@ -59,6 +61,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             TaskInvoker invoker,
             ClusterState cluster,
             Mastership mastership,
+            Coordination coordination,
             DurableCalls durable,
             List<String> schedulers) {}
 
@@ -99,9 +102,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine services)
             throws Throwable {
         if (FiringProcessor.isFiring(task)) {
-            // Spring fires on every node. Ignore the firing if a stored schedule runs the task, or if this node is not
-            // the master.
-            if (services.durable().isScheduled(task) || !services.mastership().isHeld()) {
+            // Spring fires on every node. Ignore the firing if a stored schedule runs the task, or if another
+            // node fires it.
+            if (services.durable().isScheduled(task) || !firesSchedule(task, services)) {
                 services.durable().recordFiring(task, null);
                 return defaultResult(task);
             }
@@ -114,6 +117,13 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                     task);
         }
         return call(task, invocation, services);
+    }
+
+    private static boolean firesSchedule(TaskDefinition task, Engine services) {
+        boolean isMaster = services.mastership().isHeld();
+        // Without the coordination store, the view may be stale, and another node may have replaced this one.
+        return MissingLinks.firesSchedule(services.cluster().view(), task, isMaster)
+                && (isMaster || services.coordination().status().state() == Coordination.Connectivity.CONNECTED);
     }
 
     /** Runs a scheduled task that has no stored schedule. Spring's scheduler logs the exception of a failed run. */

@@ -43,6 +43,7 @@ public final class RoleRouter {
         List<Node> draining = compatible(view.members(), task).stream()
                 .filter(node -> node.state() == NodeState.DRAINING || nested && node.state() == NodeState.DRAINED)
                 .filter(node -> node.acceptsTasks() && hasRole(view, node, task.role(), Partition.CLUSTER))
+                .filter(view.self()::canCall)
                 .toList();
         // A stopping node that has no other choice executes its own calls, even after it has left the cluster.
         Node self = view.self();
@@ -72,8 +73,7 @@ public final class RoleRouter {
     /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     static @Nullable String exclusionReason(ClusterView view, Node node, TaskDefinition task, Partition partition) {
         if (!node.acceptsTasks()) {
-            return "the node does not accept tasks (ha.node.accepts-tasks=false, or it cannot accept links; see"
-                    + " its log)";
+            return "the node does not accept tasks (ha.node.accepts-tasks=false)";
         }
         if (!acceptsCalls(node, task.role())) {
             return "the node's state is " + node.state();
@@ -88,6 +88,9 @@ public final class RoleRouter {
                         view.isMaster(node) ? "the task requires a worker, and the node is the master" : null;
                     case ANY -> null;
                 };
+        if (wrongRole == null && !view.self().canCall(node)) {
+            return MissingLinks.describe(view.self(), List.of(node));
+        }
         return wrongRole != null
                 ? wrongRole
                 : node.findIncompatibility(task.nameOn(node), task.signature())
@@ -131,6 +134,11 @@ public final class RoleRouter {
         if (view.members().isEmpty()) {
             return "This node has not joined the cluster. See the log and /actuator/health for the state of the"
                     + " coordination store.";
+        }
+        List<Node> candidates = candidates(view, role, partition);
+        if (!candidates.isEmpty() && candidates.stream().noneMatch(view.self()::canCall)) {
+            return "The call cannot be sent: " + MissingLinks.describe(view.self(), candidates) + ". "
+                    + MissingLinks.remedy(view.self()) + ".";
         }
         String members = view.members().stream()
                 .map(node -> node.id() + " " + (view.isMaster(node) ? "(master, " : "(worker, ")

@@ -10,10 +10,7 @@ public enum Refusal {
     NOT_MASTER,
     /** The node is the master, but not in the epoch (the numbered term of a master) that the caller expected. */
     STALE_EPOCH,
-    /**
-     * The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node cannot accept connections from other
-     * nodes.
-     */
+    /** The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node is excluded from the cluster. */
     NOT_ACCEPTING,
     /** The node has no task with this name and signature. */
     UNKNOWN_TASK,

@@ -58,6 +58,9 @@ public final class NodeLifecycle implements SmartLifecycle {
     /** The upper limit of the resignation delay while the cluster has no master. */
     private static final Duration MAX_RESIGNATION_DELAY = Duration.ofSeconds(3);
 
+    /** The time that other nodes need to read the {@code DRAINING} state from a store that they poll. */
+    private static final Duration ANNOUNCEMENT_TIME = Duration.ofSeconds(1);
+
     private final String clusterName;
     private final ClusterState cluster;
     private final Supplier<Node> self;
@@ -163,6 +166,10 @@ public final class NodeLifecycle implements SmartLifecycle {
         awaitCalls.accept(timeUntil(drainDeadline));
 
         await(inBackground(beforeLeaving), timeUntil(deadline));
+        if (hasMemberWithoutLink(cluster.view())) {
+            // Such a member sees the shutdown only in the member record, and would otherwise report a crash.
+            await(new CompletableFuture<>(), timeUntil(startNanos + ANNOUNCEMENT_TIME.toNanos()));
+        }
         await(inBackground(membership::leave), timeUntil(deadline).plus(MIN_LEAVE_TIMEOUT));
         running = false;
         log.info(
@@ -191,6 +198,10 @@ public final class NodeLifecycle implements SmartLifecycle {
                 view = cluster.view()) {
             await(view.changed(), timeUntil(deadline));
         }
+    }
+
+    private static boolean hasMemberWithoutLink(ClusterView view) {
+        return view.members().stream().anyMatch(member -> !member.canCall(view.self()));
     }
 
     /** Returns the links to the nodes that have reported running tasks in their last heartbeat. */

@@ -1,5 +1,6 @@
 package org.hatask.internal.link;
 
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -11,11 +12,21 @@ import java.util.stream.Stream;
  */
 public record ClusterKeys(List<byte[]> all) {
 
+    /** Stands for a missing key on a node that uses no links. The key is random, so no other node has it. */
+    public static final ClusterKeys NONE = random();
+
     public ClusterKeys {
         if (all.isEmpty()) {
             throw new IllegalArgumentException("At least one cluster key is required; set ha.security.key");
         }
         all = List.copyOf(all);
+    }
+
+    /** Returns a new random key. */
+    static ClusterKeys random() {
+        byte[] key = new byte[32];
+        new SecureRandom().nextBytes(key);
+        return of(key);
     }
 
     public static ClusterKeys of(byte[] ownKey, byte[]... accepted) {

@@ -86,8 +86,16 @@ final class LinkDialler {
         return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + LinkServer.PATH);
     }
 
-    /** Dials the node unless this node already has, or is opening, an outgoing link to it. */
+    /** Returns whether this node opens links and the target accepts links. */
+    boolean canDial(Node target) {
+        return identity.self().get().canDial(target);
+    }
+
+    /** Dials the node if that is possible, unless this node already has, or is opening, an outgoing link to it. */
     void ensureLink(Node target, boolean ignoreBackoff) {
+        if (!canDial(target)) {
+            return;
+        }
         PeerLinks peer = registry.peer(PeerId.of(target));
         if (!registry.isClosed() && peer.tryStartDial(ignoreBackoff, System.nanoTime())) {
             dial(target, peer);

@@ -222,15 +222,21 @@ public final class LinkTransport implements TaskTransport {
     /**
      * Requests the statistics of a node, and opens a link if there is none. Does not block.
      *
-     * @return a future that never completes if the node does not answer; until it completes, further requests return the same future
+     * @return a future that never completes if the node does not answer; until it completes, further requests return the same future.
+     *     The result is empty at once if no link to the node is possible
      */
     public CompletableFuture<byte[]> poll(Node target) {
         PeerLinks peer = registry.peer(PeerId.of(target));
-        CompletableFuture<byte[]> response = peer.requestStatistics();
         Link open = peer.firstOpen();
+        if (open == null && !dialler.canDial(target)) {
+            return CompletableFuture.completedFuture(new byte[0]);
+        }
+        CompletableFuture<byte[]> response = peer.requestStatistics();
+        // Read again, because a link that was established before the request has not sent the poll.
+        open = peer.firstOpen();
         if (open != null) {
             open.send(new Frame.Poll());
-        } else if (target.acceptsLinks()) {
+        } else {
             dialler.ensureLink(target, false);
         }
         return response;

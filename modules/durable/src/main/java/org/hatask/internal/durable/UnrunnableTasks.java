@@ -19,10 +19,11 @@ import org.hatask.spi.WaitingTasks;
 public record UnrunnableTasks(String task, String signature, long waiting, String why) {
 
     /**
-     * Returns the waiting tasks that none of the members can execute. Without members the result is empty, because no task list is
-     * available.
+     * Returns the waiting tasks that none of the members can execute. Without a member that accepts tasks the result is empty,
+     * because no task list is available.
      */
-    static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> members) {
+    static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> allMembers) {
+        List<Node> members = allMembers.stream().filter(Node::acceptsTasks).toList();
         return waitingTasks.stream()
                 .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
                 .filter(variant -> !members.isEmpty() && members.stream().allMatch(cannotRun(variant)))

@@ -55,14 +55,15 @@ class UnsupportedWebServerTest {
 
     @ParameterizedTest
     @CsvSource({"servlet, TomcatWebServer has no WebSocket support", "reactive, WebFlux runs on TomcatWebServer"})
-    void theNodeLogsOnceThatItOnlyCallsTasksAndWhy(String type, String reason, CapturedOutput output) throws Exception {
+    void theNodeLogsOnceThatItReceivesNoDirectCallsAndWhy(String type, String reason, CapturedOutput output)
+            throws Exception {
         nodes.start(
                 type,
                 "spring.main.web-application-type=" + type,
                 // Exclude Netty, which Spring Boot 4 would choose when both servers are on the class path.
                 Boot.NO_DATABASE
                         + ",org.springframework.boot.reactor.netty.autoconfigure.NettyReactiveWebServerAutoConfiguration");
-        assertThat(output.toString().lines().filter(line -> line.contains("only calls tasks")))
+        assertThat(output.toString().lines().filter(line -> line.contains("receives no direct calls")))
                 .singleElement()
                 .asString()
                 .contains(" WARN ", reason);

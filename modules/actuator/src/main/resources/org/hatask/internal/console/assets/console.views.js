@@ -39,9 +39,9 @@ export function nodes({ report, now, commands, consoles }) {
   const reasons = reasonsOf(members, now);
   const rows = members.map(node => h('tr', { 'data-key': node.id, class: node.role === 'MASTER' ? 'is-master' : null },
     h('th', { scope: 'row' },
-      node.id === report.node.id || !consoles ? node.id : h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id),
+      node.id === report.node.id || !consoles || node.links !== 'BOTH' ? node.id : h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id),
       node.id === report.node.id && h('span', { class: 'tag' }, 'this node'),
-      h('small', null, [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`].filter(Boolean).join(' · '))),
+      h('small', null, [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`, node.links !== 'BOTH' && 'accepts no links'].filter(Boolean).join(' · '))),
     cell('Role', h('span', { class: `role ${node.role.toLowerCase()}` }, node.role), !node.acceptsTasks && h('small', null, 'only calls'), ledGroups(node.leads)),
     cell('State', ...condition(node)),
     cell('Up for', duration(now - Date.parse(node.since))),
@@ -238,9 +238,12 @@ function comparedToUsual(elapsed, usual) {
 
 // ---- Tasks
 
-export function tasksNote({ totals, members }) {
-  const silent = members.filter(node => !node.totals).map(node => node.id);
-  return `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on all nodes since their start`
+export function tasksNote({ totals, members, node: self }) {
+  const linksOff = members.some(node => node.id === self.id && node.links === 'NONE');
+  const missing = members.filter(node => !node.totals);
+  const silent = missing.filter(node => !linksOff && node.links === 'BOTH').map(node => node.id);
+  const scope = linksOff ? 'this node since its start' : `all ${missing.length > silent.length ? 'linked ' : ''}nodes since their start`;
+  return `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on ${scope}`
     + (silent.length > 0 ? ` · without ${silent.join(', ')}: no response` : '');
 }
 

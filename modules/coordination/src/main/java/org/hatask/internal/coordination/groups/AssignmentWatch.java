@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
@@ -123,7 +124,33 @@ final class AssignmentWatch {
                             .filter(group -> assignment.isDrained(group, leader.nodeId()))
                             .collect(Collectors.toSet())));
         }
-        return candidates;
+        return preferNodesWithLinks(candidates, members);
+    }
+
+    /**
+     * Excludes a node that accepts no links from each group that a node with links can lead, because other nodes cannot call a master
+     * without links.
+     */
+    private static List<GroupCandidate> preferNodesWithLinks(
+            List<GroupCandidate> candidates, Map<String, Node> members) {
+        Predicate<GroupCandidate> lacksLinks = candidate -> {
+            Node node = members.get(candidate.leader().incarnation());
+            return node != null && !node.acceptsLinks();
+        };
+        if (candidates.stream().noneMatch(lacksLinks)) {
+            return candidates;
+        }
+        Set<String> groupsWithLinks = new HashSet<>();
+        candidates.stream()
+                .filter(lacksLinks.negate())
+                .forEach(candidate -> candidate.groups().forEach((group, size) -> {
+                    if (candidate.mayBecomeMaster(group, size)) {
+                        groupsWithLinks.add(group);
+                    }
+                }));
+        return candidates.stream()
+                .map(candidate -> lacksLinks.test(candidate) ? candidate.drainedFor(groupsWithLinks) : candidate)
+                .toList();
     }
 
     private Optional<Leader> leader(StoreRecord registration) {

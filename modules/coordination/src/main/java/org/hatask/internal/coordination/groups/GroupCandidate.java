@@ -1,5 +1,6 @@
 package org.hatask.internal.coordination.groups;
 
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.cluster.Assignment.Leader;
@@ -13,7 +14,7 @@ import org.hatask.internal.cluster.Assignment.Leader;
  * @param leaving whether the node must hand over all partitions
  * @param isClusterMaster whether the node is master of the cluster, which counts as the load of one group
  * @param groups the groups that the node declares, with their partition counts
- * @param drainedGroups the groups for which an operator has drained the node
+ * @param drainedGroups the groups for which an operator has drained the node, or that the node leaves to nodes with links
  */
 record GroupCandidate(
         Leader leader,
@@ -23,6 +24,12 @@ record GroupCandidate(
         boolean isClusterMaster,
         Map<String, Integer> groups,
         Set<String> drainedGroups) {
+
+    GroupCandidate drainedFor(Set<String> moreGroups) {
+        Set<String> all = new HashSet<>(drainedGroups);
+        all.addAll(moreGroups);
+        return new GroupCandidate(leader, weight, acceptsPartitions, leaving, isClusterMaster, groups, all);
+    }
 
     boolean mayBecomeMaster(String group, int partitions) {
         return acceptsPartitions && !mustLeave(group, partitions);

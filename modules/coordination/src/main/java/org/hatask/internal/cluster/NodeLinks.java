@@ -1,0 +1,14 @@
+package org.hatask.internal.cluster;
+
+/**
+ * The directions in which a node uses links, the connections that carry direct calls between nodes. Election, schedules and durable tasks
+ * use only the stores, and work with every value.
+ */
+public enum NodeLinks {
+    /** The node opens links and accepts links. */
+    BOTH,
+    /** The node opens links, but has no web server that accepts links. */
+    OUTGOING,
+    /** The node uses no links: {@code ha.link.enabled} is false, or the node has neither a web server nor a key. */
+    NONE
+}
