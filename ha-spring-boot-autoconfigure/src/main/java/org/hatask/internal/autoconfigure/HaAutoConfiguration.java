@@ -17,6 +17,7 @@ import org.hatask.internal.coordination.CrashWitnesses;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.dispatch.CallerCheck;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FiringProcessor;
 import org.hatask.internal.dispatch.HaTaskInterceptor;
@@ -32,6 +33,7 @@ import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transaction;
 import org.hatask.internal.durable.WorkerSettings;
+import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
@@ -101,7 +103,12 @@ import org.springframework.util.function.SingletonSupplier;
         after = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class},
         afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
 @EnableConfigurationProperties(HaProperties.class)
-@Import({HaFailureConfiguration.class, HaContextConfiguration.class, HaSupervisionConfiguration.class})
+@Import({
+    HaFailureConfiguration.class,
+    HaContextConfiguration.class,
+    HaSupervisionConfiguration.class,
+    HaWarningsConfiguration.class
+})
 public class HaAutoConfiguration {
 
     /**
@@ -120,6 +127,7 @@ public class HaAutoConfiguration {
                         beans.getBean(StoreGroups.class),
                         beans.getBean(Coordination.class),
                         beans.getBean(DurableTasks.class),
+                        beans.getBeanProvider(CallerCheck.class).stream().toList(),
                         schedulerThreadPrefixes(beans)));
     }
 
@@ -216,6 +224,8 @@ public class HaAutoConfiguration {
             TaskInvoker invoker,
             ObjectProvider<TaskObserver> observers,
             ObjectProvider<CallerContext> callerContext,
+            ArgumentCodec codec,
+            TestSupport tests,
             Environment environment) {
         boolean virtualThreads = Runtime.version().feature() >= 21
                 && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false);
@@ -229,7 +239,11 @@ public class HaAutoConfiguration {
                 invoker,
                 System::nanoTime,
                 TaskObserver.of(observers.orderedStream().toList()),
-                callerContext.getIfAvailable(() -> CallerContext.NONE));
+                callerContext.getIfAvailable(() -> CallerContext.NONE),
+                properties.dispatch().warnOfChangedArguments()
+                        ? new ArgumentChanges(codec, System::nanoTime)
+                        : ArgumentChanges.IGNORED,
+                tests::isInTestTransaction);
     }
 
     /** Tracks the number of tasks in flight on every node. */
@@ -324,7 +338,7 @@ public class HaAutoConfiguration {
                 properties.election().waitTime(),
                 threads.callbacks(),
                 TaskObserver.of(observers.orderedStream().toList()),
-                new ValueCopier(codec, properties.warnsOfChangedArguments()));
+                new ValueCopier(codec));
     }
 
     /**

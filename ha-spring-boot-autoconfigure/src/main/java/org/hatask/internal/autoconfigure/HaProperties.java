@@ -134,20 +134,6 @@ public record HaProperties(
                                 .toList());
     }
 
-    /**
-     * Returns whether to warn when a task modifies an argument. The default is true for a standalone node and with the
-     * development server.
-     */
-    boolean warnsOfChangedArguments() {
-        Boolean configured = dispatch.warnOfChangedArguments();
-        return configured != null
-                ? configured
-                : !enabled
-                        || coordination.type() == CoordinationProperties.CoordinationType.ZOOKEEPER
-                                && !zookeeper.isExternal()
-                                && zookeeper.embedded().ensemble().isEmpty();
-    }
-
     /** Returns the number of partitions by group, or null with manual election, which has only one master. */
     @Nullable
     Map<String, Integer> partitions() {
@@ -458,8 +444,8 @@ public record HaProperties(
      * @param retryBudget maximum number of retries of this node, as a percentage of its calls
      * @param retryBudgetMinimum retries per second that are allowed regardless of the number of calls
      * @param warnOfChangedArguments whether to log a warning, once per argument, when a task modifies an argument. The
-     *     caller never sees such a change. The check slows down local calls. Defaults to true only with the
-     *     development server or ha.enabled=false
+     *     caller never sees such a change. For a task that is called very often, only a sample of the calls is
+     *     checked
      */
     public record DispatchProperties(
             @DefaultValue("10m") Duration timeout,
@@ -467,7 +453,7 @@ public record HaProperties(
             @DefaultValue("true") boolean preferZone,
             @DefaultValue("20%") String retryBudget,
             @DefaultValue("3") int retryBudgetMinimum,
-            @Nullable Boolean warnOfChangedArguments) {
+            @DefaultValue("true") boolean warnOfChangedArguments) {
 
         private static final Pattern PERCENT = Pattern.compile("(\\d{1,3}(?:\\.\\d+)?)\\s*%?");
 

@@ -22,6 +22,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -73,7 +75,7 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         Class<?> target = typeWithTasks(bean);
-        if (target == null) {
+        if (target == null || isMockInStandaloneNode(bean)) {
             return bean;
         }
         ENGINE_BEAN_NAMES.forEach(name -> beans.registerDependentBean(name, beanName));
@@ -83,6 +85,13 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         }
         Map<Method, TaskDefinition> tasks = definitions.get().definitions(beanName, target);
         return intercepted(bean, beanName, target, new HaTaskInterceptor(tasks, engine));
+    }
+
+    /** A mock or spy is not intercepted, because Mockito's stubbing and verification work only on the test's thread. */
+    private boolean isMockInStandaloneNode(Object bean) {
+        return HaDefaults.isStandalone(beans.getBean(
+                        ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, ConfigurableEnvironment.class))
+                && TestSupport.isMock(bean);
     }
 
     /**

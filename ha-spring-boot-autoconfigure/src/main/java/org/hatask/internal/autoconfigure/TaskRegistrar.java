@@ -167,6 +167,9 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             return;
         }
         if (!isIntercepted(bean)) {
+            if (TestSupport.isMock(bean)) {
+                return;
+            }
             throw new InvalidTaskException(
                     "Bean '" + beanName + "' of " + bean.getClass().getName()
                             + " has tasks but calls of them are not intercepted, because the bean was created before HA"

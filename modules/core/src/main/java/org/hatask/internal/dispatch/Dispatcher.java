@@ -425,8 +425,7 @@ public final class Dispatcher implements AutoCloseable {
             return transport.queryOutcome(query.node(), attempt, query.callId());
         }
         return isSelf(request.node())
-                ? executor.submitLocal(
-                        attempt, arguments, (read, call) -> copier.detectChanges(attempt.task(), read, call))
+                ? executor.submitLocal(attempt, arguments)
                 : loads.track(request.node(), transport.send(request.node(), attempt, arguments.serialized()));
     }
 

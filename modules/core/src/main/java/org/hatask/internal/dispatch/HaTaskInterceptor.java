@@ -27,6 +27,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.context.ContextView;
 
 /**
  * The entry point of every task call: the advice on the proxy of a bean with {@code @HaTask} methods. Passes a call to
@@ -54,6 +55,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param mastership reports whether this node is the master
      * @param coordination reports whether the view of the cluster is current
      * @param durable stores durable calls
+     * @param checks report state of the caller that the task will not have
      * @param schedulers the thread name prefixes of Spring's schedulers
      */
     public record Engine(
@@ -63,6 +65,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             Mastership mastership,
             Coordination coordination,
             DurableCalls durable,
+            List<CallerCheck> checks,
             List<String> schedulers) {}
 
     public HaTaskInterceptor(Map<Method, TaskDefinition> tasks, Supplier<Engine> engine) {
@@ -86,11 +89,13 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 Math.max(
                         depthAtAssembly,
                         context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
-                () -> dispatchAsMono(task, invocation, services)));
+                () -> dispatchAsMono(task, invocation, services, context)));
     }
 
-    private Mono<?> dispatchAsMono(TaskDefinition task, MethodInvocation invocation, Engine services) {
+    private Mono<?> dispatchAsMono(
+            TaskDefinition task, MethodInvocation invocation, Engine services, ContextView context) {
         try {
+            services.checks().forEach(check -> check.beforeSubscription(task, context));
             return dispatch(task, invocation, services) instanceof CompletableFuture<?> future
                     ? Mono.fromFuture(future)
                     : Mono.empty();
@@ -155,6 +160,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
         if (Schedulers.isInNonBlockingThread() && (task.isDurable() || !task.async())) {
             throw blockingCallError(task);
+        }
+        for (CallerCheck check : services.checks()) {
+            check.beforeCall(task);
         }
         if (task.isDurable()) {
             return services.durable().call(task, invocation.getArguments(), FiringProcessor.consumeFiring(task));

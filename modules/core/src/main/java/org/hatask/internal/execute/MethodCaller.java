@@ -71,7 +71,7 @@ final class MethodCaller {
             returned = new MethodResult(RunObserver.NONE, null, e, runningAttempt.stopReason());
         } finally {
             runningAttempt.detachThread();
-            threadState.clear();
+            threadState.clear(runningAttempt);
         }
         if (returned.error() == null
                 && runningAttempt.details().task().async()
@@ -113,10 +113,12 @@ final class MethodCaller {
         Object result = null;
         Throwable error = null;
         try {
-            if (!attempt.callerContext().isEmpty()) {
-                callerContext.restore(attempt.callerContext());
+            if (!runningAttempt.isOnCallerThread()) {
+                if (!attempt.callerContext().isEmpty()) {
+                    callerContext.restore(attempt.callerContext());
+                }
+                putLogContext(attempt);
             }
-            putLogContext(attempt);
             result = TaskContext.callWith(runningAttempt, body);
         } catch (Throwable e) {
             error = e;

@@ -58,6 +58,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
     private volatile boolean failedMasterCheck;
+    private volatile boolean onCallerThread;
     private volatile @Nullable Integer argumentsHash;
 
     /**
@@ -161,6 +162,15 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             threads.addAll(parent.blockedCallers);
         }
         blockedCallers = threads;
+    }
+
+    /** Records that the attempt runs on its caller's thread, whose state must be neither set nor cleared. */
+    void borrowCallerThread() {
+        onCallerThread = true;
+    }
+
+    boolean isOnCallerThread() {
+        return onCallerThread;
     }
 
     /** Returns the threads of this node that block until this attempt has finished. */

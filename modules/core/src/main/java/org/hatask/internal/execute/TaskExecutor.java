@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -30,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes tasks on this node. An {@link Attempt} is <em>local</em> if this node has made the call, <em>remote</em> if
- * another node has, and <em>durable</em> if it comes from the task store. All run in the same way and never on the
- * caller's thread. They differ only in the thread limit that applies; see {@link TaskThreads}. This class admits
+ * another node has, and <em>durable</em> if it comes from the task store. All run in the same way and, except in the
+ * transaction of a test, never on the caller's thread. They differ only in the thread limit that applies; see {@link TaskThreads}. This class admits
  * attempts (decides whether they may start), tracks them and stops them. {@link MethodCaller} calls their methods.
  *
  * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A {@link
@@ -59,6 +60,8 @@ public final class TaskExecutor implements AutoCloseable {
     private final Thread watchdog;
     private final Drains drains;
     private final CallerContext callerContext;
+    private final ArgumentChanges argumentChanges;
+    private final BooleanSupplier inTestTransaction;
 
     private final Set<RunningAttempt> runningAttempts = ConcurrentHashMap.newKeySet();
 
@@ -103,6 +106,34 @@ public final class TaskExecutor implements AutoCloseable {
             LongSupplier nanoTime,
             TaskObserver observer,
             CallerContext callerContext) {
+        this(
+                settings,
+                mastership,
+                self,
+                invoker,
+                nanoTime,
+                observer,
+                callerContext,
+                ArgumentChanges.IGNORED,
+                () -> false);
+    }
+
+    /**
+     * @param argumentChanges reports the methods that modify their arguments
+     * @param inTestTransaction returns whether the current thread is in a transaction that a test framework manages
+     */
+    public TaskExecutor(
+            ExecutorSettings settings,
+            Mastership mastership,
+            Supplier<Node> self,
+            TaskInvoker invoker,
+            LongSupplier nanoTime,
+            TaskObserver observer,
+            CallerContext callerContext,
+            ArgumentChanges argumentChanges,
+            BooleanSupplier inTestTransaction) {
+        this.argumentChanges = argumentChanges;
+        this.inTestTransaction = inTestTransaction;
         this.callerContext = callerContext;
         this.mastership = mastership;
         this.masterAdmission = new MasterAdmission(mastership);
@@ -153,7 +184,7 @@ public final class TaskExecutor implements AutoCloseable {
             }
         });
         TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
-        start(runningAttempt, threads.pool(source, attempt.depth()), (decodedArguments, call) -> call);
+        start(runningAttempt, threads.pool(source, attempt.depth()), checkOfArguments(attempt, journal));
         // A copy, because cancelling the stage itself would skip its action.
         return releasedOutcome.copy();
     }
@@ -168,6 +199,18 @@ public final class TaskExecutor implements AutoCloseable {
      * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock
      *     with its caller
      */
+    public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments) {
+        return submitLocal(attempt, arguments, checkOfArguments(attempt, null));
+    }
+
+    /** A scheduled run is not checked, because it has no caller that could rely on a change. */
+    private Decorator checkOfArguments(Attempt attempt, @Nullable Journal journal) {
+        return journal != null && journal.scheduledTime().isPresent()
+                ? (arguments, call) -> call
+                : (arguments, call) -> argumentChanges.watch(attempt.task(), arguments, call);
+    }
+
+    /** Like {@link #submitLocal(Attempt, ArgumentSource)}, with a decorator for the call of the method. */
     public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments, Decorator decorator) {
         RunningAttempt runningAttempt = register(attempt, arguments, null);
         if (runningAttempt.outcome().isDone()) {
@@ -175,7 +218,11 @@ public final class TaskExecutor implements AutoCloseable {
         }
         AtomicInteger abandoned = throughput(runningAttempt.taskName()).abandoned();
         boolean blocking = !attempt.task().async();
-        if (blocking) {
+        // The transaction of a test is never committed, so only the test's own thread can see the test's data.
+        boolean onCallerThread = inTestTransaction.getAsBoolean();
+        if (onCallerThread) {
+            runningAttempt.borrowCallerThread();
+        } else if (blocking) {
             runningAttempt.blockCurrentThread();
         }
         CompletableFuture<Outcome> result = runningAttempt.outcome().copy();
@@ -191,6 +238,10 @@ public final class TaskExecutor implements AutoCloseable {
                 runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
             }
         });
+        if (onCallerThread) {
+            execute(runningAttempt, decorator);
+            return result;
+        }
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
         boolean startsAtOnce =
                 blocking && attempt.depth() <= TaskThreads.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
@@ -304,12 +355,12 @@ public final class TaskExecutor implements AutoCloseable {
             finishWithoutRunning(runningAttempt, refused != null ? refused : notStarted(runningAttempt));
             return;
         }
-        threadState.prepare();
+        threadState.prepare(runningAttempt);
         @Nullable Object[] decodedArguments;
         try {
             decodedArguments = runningAttempt.readArguments();
         } catch (RuntimeException | Error e) {
-            threadState.clear();
+            threadState.clear(runningAttempt);
             finishWithoutRunning(
                     runningAttempt,
                     runningAttempt.stopReason() == null
@@ -321,7 +372,7 @@ public final class TaskExecutor implements AutoCloseable {
         now = nanoTime.getAsLong();
         refused = admit(runningAttempt, runningAttempt.isDurable(), now);
         if (refused != null || runningAttempt.stopReason() != null) {
-            threadState.clear();
+            threadState.clear(runningAttempt);
             finishWithoutRunning(runningAttempt, refused != null ? refused : notStarted(runningAttempt));
             return;
         }

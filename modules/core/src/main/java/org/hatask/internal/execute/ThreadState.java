@@ -84,12 +84,17 @@ final class ThreadState {
     }
 
     /** Prepares the current thread for an attempt. */
-    void prepare() {
-        Thread.currentThread().setContextClassLoader(loader);
+    void prepare(RunningAttempt attempt) {
+        if (!attempt.isOnCallerThread()) {
+            Thread.currentThread().setContextClassLoader(loader);
+        }
     }
 
     /** Removes the state that an attempt has left on the current thread. */
-    void clear() {
+    void clear(RunningAttempt attempt) {
+        if (attempt.isOnCallerThread()) {
+            return;
+        }
         for (Runnable cleaner : cleaners) {
             try {
                 cleaner.run();
@@ -103,7 +108,7 @@ final class ThreadState {
                 }
             }
         }
-        prepare();
+        prepare(attempt);
         Thread.interrupted();
     }
 }

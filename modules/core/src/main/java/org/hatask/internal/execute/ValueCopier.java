@@ -1,18 +1,12 @@
 package org.hatask.internal.execute;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the arguments and results of local calls (those that the calling node executes itself) by serializing them, so
@@ -21,19 +15,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class ValueCopier {
 
-    private static final Logger log = LoggerFactory.getLogger(ValueCopier.class);
-
     private final ArgumentCodec codec;
-    private final boolean warnOnChanges;
-    private final Set<String> warnedParameters = ConcurrentHashMap.newKeySet();
 
-    /**
-     * @param warnOnChanges whether to log a warning, once per parameter, if a method modifies an argument. The check
-     *     slows down every local call
-     */
-    public ValueCopier(ArgumentCodec codec, boolean warnOnChanges) {
+    public ValueCopier(ArgumentCodec codec) {
         this.codec = codec;
-        this.warnOnChanges = warnOnChanges;
     }
 
     /**
@@ -136,59 +121,6 @@ public final class ValueCopier {
             Stream<StackTraceElement> callerFrames =
                     Arrays.stream(new Throwable().getStackTrace()).skip(2);
             error.setStackTrace(Stream.concat(taskFrames.stream(), callerFrames).toArray(StackTraceElement[]::new));
-        }
-    }
-
-    /**
-     * Wraps the call of a method to log a warning if the method modifies an argument. Returns {@code call} if the check
-     * is disabled.
-     */
-    public Callable<@Nullable Object> detectChanges(
-            TaskDefinition task, @Nullable Object[] arguments, Callable<@Nullable Object> call) {
-        if (!warnOnChanges || areImmutable(arguments)) {
-            return call;
-        }
-        return () -> {
-            List<byte[]> before = serializeEach(task, arguments);
-            try {
-                return call.call();
-            } finally {
-                List<byte[]> after = serializeEach(task, arguments);
-                for (int i = 0; i < arguments.length; i++) {
-                    if (!Arrays.equals(before.get(i), after.get(i))) {
-                        logChange(task, task.method().getParameters()[i].getName());
-                    }
-                }
-            }
-        };
-    }
-
-    /**
-     * Serializes each argument separately. The codec accepts only whole argument lists, so the other arguments are set
-     * to null.
-     */
-    private List<byte[]> serializeEach(TaskDefinition task, @Nullable Object[] arguments) {
-        List<byte[]> serialized = new ArrayList<>();
-        for (int i = 0; i < arguments.length; i++) {
-            @Nullable Object[] singleArgument = new @Nullable Object[arguments.length];
-            singleArgument[i] = arguments[i];
-            try {
-                serialized.add(codec.writeArguments(task, singleArgument));
-            } catch (TaskArgumentException e) {
-                serialized.add(new byte[0]); // The method has added a value that is not serializable.
-            }
-        }
-        return serialized;
-    }
-
-    private void logChange(TaskDefinition task, String argument) {
-        if (warnedParameters.add(task.name() + " " + argument)) {
-            log.warn(
-                    "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see the"
-                            + " change. Return the modified value instead."
-                            + " To disable this warning, set ha.dispatch.warn-of-changed-arguments=false",
-                    task,
-                    argument);
         }
     }
 }

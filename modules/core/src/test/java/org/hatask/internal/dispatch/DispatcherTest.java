@@ -113,7 +113,7 @@ class DispatcherTest {
                     callback.run();
                 },
                 TaskObserver.NONE,
-                new ValueCopier(Tasks.CODEC, false));
+                new ValueCopier(Tasks.CODEC));
     }
 
     @AfterEach

@@ -6,11 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.hatask.HaTask;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
-@ExtendWith(OutputCaptureExtension.class)
 class ValueCopierTest {
 
     static class Basket {
@@ -26,7 +22,7 @@ class ValueCopierTest {
     }
 
     private final TaskDefinition put = Tasks.of(Desk.class, "put");
-    private final ValueCopier byValue = new ValueCopier(Tasks.CODEC, true);
+    private final ValueCopier byValue = new ValueCopier(Tasks.CODEC);
 
     @Test
     void everyAttemptGetsTheArgumentsAsTheyWereAtTheCall() {
@@ -48,30 +44,5 @@ class ValueCopierTest {
 
         assertThat(byValue.snapshot(put, given).get()).isSameAs(given);
         assertThat(byValue.copyOutcome(put, new Outcome.Succeeded("apple"))).isEqualTo(new Outcome.Succeeded("apple"));
-    }
-
-    @Test
-    void aModifiedArgumentIsLoggedOnce(CapturedOutput output) throws Exception {
-        Desk desk = new Desk();
-        for (int i = 0; i < 2; i++) {
-            Object[] arguments =
-                    byValue.snapshot(put, new Object[] {new Basket(), "apple"}).get();
-            byValue.detectChanges(put, arguments, () -> desk.put((Basket) arguments[0], "apple"))
-                    .call();
-        }
-
-        assertThat(output.toString().split("modifies its argument 'basket'", -1))
-                .hasSize(2);
-        assertThat(output).contains("ha.dispatch.warn-of-changed-arguments");
-    }
-
-    @Test
-    void anUnmodifiedArgumentIsNotLogged(CapturedOutput output) throws Exception {
-        Object[] arguments =
-                byValue.snapshot(put, new Object[] {new Basket(), "apple"}).get();
-
-        byValue.detectChanges(put, arguments, () -> "nothing").call();
-
-        assertThat(output).doesNotContain("modifies its argument");
     }
 }

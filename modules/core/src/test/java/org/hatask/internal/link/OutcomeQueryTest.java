@@ -75,7 +75,7 @@ class OutcomeQueryTest {
                 Duration.ofSeconds(5),
                 threads,
                 TaskObserver.NONE,
-                new ValueCopier(new TestTasks.Codec(), false));
+                new ValueCopier(new TestTasks.Codec()));
         // Wait for an open link. On a busy machine, class loading for the first link may exceed the connect timeout.
         await().until(() -> TestTasks.get(a.transport.send(
                         behindProxy,

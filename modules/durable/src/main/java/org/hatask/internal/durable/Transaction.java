@@ -7,6 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.util.ClassUtils;
+import reactor.util.context.ContextView;
 
 /**
  * Ties writes to the application's transaction on the calling thread. This class works without spring-tx, which is optional. The parts
@@ -38,8 +39,18 @@ public final class Transaction {
     }
 
     /** Returns whether the calling thread is in a transaction that has not completed yet. */
-    static boolean isOpen() {
+    public static boolean isOpen() {
         return SPRING_TX_PRESENT && TransactionScope.isOpen();
+    }
+
+    /** Returns whether the calling thread is in an open transaction that is not read-only. */
+    public static boolean isWriting() {
+        return SPRING_TX_PRESENT && TransactionScope.isWriting();
+    }
+
+    /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
+    public static boolean isWriting(ContextView context) {
+        return SPRING_TX_PRESENT && TransactionScope.isWriting(context);
     }
 
     /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */

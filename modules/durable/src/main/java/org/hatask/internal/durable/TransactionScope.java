@@ -10,9 +10,11 @@ import java.util.function.Consumer;
 import org.hatask.internal.durable.Transaction.Completion;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import reactor.util.context.ContextView;
 
 /**
  * Tracks whether one transaction of the application has committed, and which actions wait for its completion. This is a
@@ -108,6 +110,17 @@ public final class TransactionScope implements TransactionSynchronization {
         }
         TransactionScope scope = current();
         return scope == null || !scope.committed;
+    }
+
+    static boolean isWriting() {
+        return isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
+
+    static boolean isWriting(ContextView context) {
+        TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
+        return transaction != null
+                && transaction.isActualTransactionActive()
+                && !transaction.isCurrentTransactionReadOnly();
     }
 
     /**

@@ -1,0 +1,58 @@
+package org.hatask.internal.autoconfigure;
+
+import java.lang.reflect.Method;
+import org.hatask.internal.durable.Transaction;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Recognizes the transactions and mocks of an application's own tests. The test libraries are looked up by name,
+ * because they are absent in production. Thread-safe.
+ */
+final class TestSupport {
+
+    private static final String TEST_TRANSACTION = "org.springframework.test.context.transaction.TestTransaction";
+
+    private final @Nullable Method isTestTransactionActive;
+
+    /** @param standalone whether the node is a cluster of its own, as in a {@code @SpringBootTest} */
+    TestSupport(boolean standalone, @Nullable ClassLoader loader) {
+        this.isTestTransactionActive = standalone ? find(TEST_TRANSACTION, "isActive", loader) : null;
+    }
+
+    /**
+     * Returns whether the node is standalone and the current thread is in a transaction that Spring's test framework
+     * has started.
+     */
+    boolean isInTestTransaction() {
+        // Child threads inherit the test framework's state, but not the transaction itself.
+        return isTestTransactionActive != null
+                && Transaction.isOpen()
+                && Boolean.TRUE.equals(ReflectionUtils.invokeMethod(isTestTransactionActive, null));
+    }
+
+    /** Returns whether the bean, or the target behind its proxy, is a mock or spy of Mockito. */
+    static boolean isMock(Object bean) {
+        Object target = AopProxyUtils.getSingletonTarget(bean);
+        if (target != null) {
+            return isMock(target);
+        }
+        Method detailsOf =
+                find("org.mockito.Mockito", "mockingDetails", bean.getClass().getClassLoader(), Object.class);
+        if (detailsOf == null) {
+            return false;
+        }
+        Object details = ReflectionUtils.invokeMethod(detailsOf, null, bean);
+        Method isMock = ClassUtils.getMethod(detailsOf.getReturnType(), "isMock");
+        return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(isMock, details));
+    }
+
+    private static @Nullable Method find(
+            String type, String method, @Nullable ClassLoader loader, Class<?>... parameters) {
+        return ClassUtils.isPresent(type, loader)
+                ? ClassUtils.getStaticMethod(ClassUtils.resolveClassName(type, loader), method, parameters)
+                : null;
+    }
+}

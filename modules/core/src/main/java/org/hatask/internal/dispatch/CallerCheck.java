@@ -1,0 +1,17 @@
+package org.hatask.internal.dispatch;
+
+import org.hatask.internal.execute.TaskDefinition;
+import reactor.util.context.ContextView;
+
+/**
+ * Reports state of a caller that the task will not have, such as a transaction. Runs on the caller's thread before
+ * every call, so implementations must be fast and thread-safe.
+ */
+public interface CallerCheck {
+
+    /** Checks the state of the current thread, which is about to call the task. */
+    void beforeCall(TaskDefinition task);
+
+    /** Checks the Reactor context of a subscriber to the task's result. */
+    default void beforeSubscription(TaskDefinition task, ContextView context) {}
+}

@@ -1,0 +1,135 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs a warning, once per parameter, if a task's method modifies an argument. The argument is a copy, so the caller
+ * never sees the change. The check runs on the executing node, and compares the serialized argument before and after
+ * the method. Thread-safe.
+ *
+ * <p>Each task has a time budget for these comparisons. A task that is called very often, or with large arguments,
+ * exhausts the budget, and then only a sample of its attempts is checked.
+ */
+public final class ArgumentChanges {
+
+    /** Checks nothing. */
+    public static final ArgumentChanges IGNORED = new ArgumentChanges(null, () -> 0);
+
+    private static final Logger log = LoggerFactory.getLogger(ArgumentChanges.class);
+
+    /** The budget of a task grows by one unit of time in this many units: checks take 0.5% of one processor. */
+    private static final long REFILL_RATIO = 200;
+
+    /** The full budget of a task. */
+    private static final long BUDGET_NANOS = Duration.ofMillis(500).toNanos();
+
+    private final @Nullable ArgumentCodec codec;
+    private final LongSupplier nanoTime;
+    private final Map<String, TaskCheck> checks = new ConcurrentHashMap<>();
+
+    /** @param codec null to check nothing */
+    public ArgumentChanges(@Nullable ArgumentCodec codec, LongSupplier nanoTime) {
+        this.codec = codec;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns a call that runs {@code call} and checks the arguments, or {@code call} itself if no check is due. */
+    Callable<@Nullable Object> watch(
+            TaskDefinition task, @Nullable Object[] arguments, Callable<@Nullable Object> call) {
+        if (codec == null || arguments.length == 0) {
+            return call;
+        }
+        TaskCheck known = checks.get(task.name());
+        TaskCheck check = known != null ? known : checks.computeIfAbsent(task.name(), n -> new TaskCheck(task, codec));
+        return check.hasBudget() ? () -> check.run(arguments, call) : call;
+    }
+
+    private final class TaskCheck {
+
+        private final TaskDefinition task;
+        private final ArgumentCodec format;
+        private final Set<Integer> reportedParameters = ConcurrentHashMap.newKeySet();
+
+        /** The time at which the budget is full again. */
+        private final AtomicLong refilledNanos = new AtomicLong(nanoTime.getAsLong());
+
+        TaskCheck(TaskDefinition task, ArgumentCodec format) {
+            this.task = task;
+            this.format = format;
+        }
+
+        boolean hasBudget() {
+            return refilledNanos.get() - nanoTime.getAsLong() < BUDGET_NANOS * REFILL_RATIO;
+        }
+
+        @Nullable
+        Object run(@Nullable Object[] arguments, Callable<@Nullable Object> call) throws Exception {
+            Map<Integer, byte[]> before = serializeEach(arguments);
+            if (before.isEmpty()) {
+                return call.call();
+            }
+            Object result = null;
+            try {
+                result = call.call();
+                return result;
+            } finally {
+                if (task.async() && result instanceof CompletableFuture<?> future) {
+                    future.whenComplete((value, error) -> compare(before, arguments));
+                } else {
+                    compare(before, arguments);
+                }
+            }
+        }
+
+        /** Returns the arguments that need a check, by their index. */
+        private Map<Integer, byte[]> serializeEach(@Nullable Object[] arguments) {
+            Map<Integer, byte[]> serialized = new TreeMap<>();
+            for (int i = 0; i < arguments.length; i++) {
+                if (!format.isImmutable(arguments[i]) && !reportedParameters.contains(i)) {
+                    serialized.put(i, serialize(arguments, i));
+                }
+            }
+            return serialized;
+        }
+
+        /** Serializes one argument. The codec accepts only whole argument lists, so the other arguments are null. */
+        private byte[] serialize(@Nullable Object[] arguments, int index) {
+            @Nullable Object[] singleArgument = new @Nullable Object[arguments.length];
+            singleArgument[index] = arguments[index];
+            long start = nanoTime.getAsLong();
+            try {
+                return format.writeArguments(task, singleArgument);
+            } catch (RuntimeException e) {
+                return new byte[0]; // The method has added a value that is not serializable.
+            } finally {
+                long now = nanoTime.getAsLong();
+                refilledNanos.updateAndGet(time -> (time - now > 0 ? time : now) + (now - start) * REFILL_RATIO);
+            }
+        }
+
+        private void compare(Map<Integer, byte[]> before, @Nullable Object[] arguments) {
+            for (int i : before.keySet()) {
+                if (!Arrays.equals(before.get(i), serialize(arguments, i)) && reportedParameters.add(i)) {
+                    log.warn(
+                            "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see"
+                                    + " the change, such as a generated id. Return the modified value, and use the result in the caller."
+                                    + " To disable this warning, set ha.dispatch.warn-of-changed-arguments=false",
+                            task,
+                            task.method().getParameters()[i].getName());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.hatask.internal.execute;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.HaTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class ArgumentChangesTest {
+
+    static class Desk {
+        @HaTask
+        public void put(List<String> basket, int count) {}
+
+        @HaTask
+        public CompletableFuture<Void> putLater(List<String> basket) {
+            return new CompletableFuture<>();
+        }
+    }
+
+    private final TaskDefinition put = Tasks.of(Desk.class, "put");
+    private final List<String> basket = new ArrayList<>();
+    private final Object[] arguments = {basket, 1};
+    private final ArgumentChanges changes = new ArgumentChanges(Tasks.CODEC, () -> 0);
+
+    @Test
+    void aModifiedArgumentIsLoggedOnceEvenIfOnlyLaterCallsModifyIt(CapturedOutput output) throws Exception {
+        for (int i = 0; i < 1000; i++) {
+            changes.watch(put, arguments, () -> "nothing").call();
+        }
+        assertThat(output).doesNotContain("modifies its argument");
+
+        changes.watch(put, arguments, () -> basket.add("apple")).call();
+        changes.watch(put, arguments, () -> basket.add("pear")).call();
+
+        assertThat(output.toString())
+                .containsOnlyOnce("modifies its argument 'basket'")
+                .contains("ha.dispatch.warn-of-changed-arguments");
+    }
+
+    @Test
+    void aChangeBeforeTheReturnedFutureCompletesIsLogged(CapturedOutput output) throws Exception {
+        CompletableFuture<Void> future = new CompletableFuture<>();
+        changes.watch(Tasks.of(Desk.class, "putLater"), new Object[] {basket}, () -> future)
+                .call();
+
+        basket.add("apple");
+        future.complete(null);
+
+        assertThat(output).contains("modifies its argument 'basket'");
+    }
+
+    @Test
+    void checksPauseWhenTheirBudgetIsUsedUpAndResumeLater() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        // With this clock, each serialization takes 1 ms.
+        ArgumentChanges timed = new ArgumentChanges(Tasks.CODEC, () -> nanos.addAndGet(1_000_000));
+        Callable<Object> call = () -> "nothing";
+        int checked = 0;
+        for (int i = 0; i < 5000; i++) {
+            Callable<Object> watched = timed.watch(put, arguments, call);
+            watched.call();
+            checked += watched == call ? 0 : 1;
+        }
+        assertThat(checked).isBetween(250, 300);
+
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+
+        assertThat(timed.watch(put, arguments, call)).isNotSameAs(call);
+    }
+}
