@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -8,7 +9,7 @@ import org.springframework.context.SmartLifecycle;
  * server closes its connections, which would cut off responses in transit. The node has already left the cluster at
  * that point. Outgoing links stay open until the beans that call tasks are destroyed.
  */
-final class LinkClosing implements SmartLifecycle {
+final class LinkClosing implements EngineLifecycle {
 
     /**
      * The phase of Spring Boot's graceful shutdown. Higher phases stop first, and the web server stops 1024 phases

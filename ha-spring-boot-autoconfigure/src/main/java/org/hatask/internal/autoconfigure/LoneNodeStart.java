@@ -6,15 +6,15 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Delays the startup until a standalone node ({@code ha.enabled=false}) has become master, so that the application
  * never sees a cluster without a master. This bean depends on the node lifecycle and therefore starts after the node.
  */
-final class LoneNodeStart implements SmartLifecycle {
+final class LoneNodeStart implements EngineLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(LoneNodeStart.class);
 

@@ -2,6 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,7 +13,6 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Keeps the JVM of a worker alive. A worker is an application without a web server that waits for work, and would
@@ -22,7 +22,7 @@ import org.springframework.context.SmartLifecycle;
  * <p>The thread also ends when the application is broken, because no liveness probe can restart a process without a
  * port.
  */
-final class WorkerKeepAlive implements SmartLifecycle, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
+final class WorkerKeepAlive implements EngineLifecycle, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
 
     private static final Logger log = LoggerFactory.getLogger(WorkerKeepAlive.class);
 

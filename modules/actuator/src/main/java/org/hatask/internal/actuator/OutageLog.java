@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the recovery.
@@ -22,7 +22,7 @@ import org.springframework.context.SmartLifecycle;
  *
  * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state.
  */
-public final class OutageLog implements SmartLifecycle {
+public final class OutageLog implements EngineLifecycle {
 
     private static final long PERIOD_SECONDS = 5;
 

@@ -16,9 +16,9 @@ import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
 
 /**
@@ -26,7 +26,7 @@ import org.springframework.context.event.EventListener;
  * The meters are registered only if the application has durable tasks, which is known once the task manager has
  * started.
  */
-public final class DurableMeters implements SmartLifecycle, AutoCloseable {
+public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
     private final TaskManager manager;
     private final Supplier<MeterRegistry> registry;

@@ -7,7 +7,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Checks the parts of one node's engine, which are HA Task's own threads and state machines. A node with a dead part could otherwise stay
@@ -17,7 +16,7 @@ import org.springframework.context.SmartLifecycle;
  * <p>The supervisor's thread owns the state. To survive an exhausted heap, that thread uses no executor, allocates nothing while all parts
  * work, and repeats a step that throws.
  */
-public final class Supervisor implements SmartLifecycle {
+public final class Supervisor implements EngineLifecycle {
 
     /**
      * Describes why the engine has failed.

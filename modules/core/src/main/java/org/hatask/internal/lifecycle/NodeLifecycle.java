@@ -23,6 +23,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
 import org.slf4j.Logger;
@@ -39,7 +40,7 @@ import org.springframework.context.SmartLifecycle;
  * {@link Drains}. The record is removed last, because other nodes take over the tasks of a node that is not a member.
  * All steps share one deadline.
  */
-public final class NodeLifecycle implements SmartLifecycle {
+public final class NodeLifecycle implements EngineLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(NodeLifecycle.class);
 

@@ -23,6 +23,7 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.TaskCounts;
@@ -30,7 +31,6 @@ import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * The entry point to durable tasks on this node, for the application and for operators. A durable task is a call that is kept in the
@@ -40,7 +40,7 @@ import org.springframework.context.SmartLifecycle;
  * <p>During a shutdown, the {@link TaskExecutor} drains: it lets running tasks finish. The executor decides which tasks may still be
  * claimed, and when running tasks are interrupted. {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
  */
-public final class TaskManager implements SmartLifecycle, AutoCloseable, Supervised {
+public final class TaskManager implements EngineLifecycle, AutoCloseable, Supervised {
 
     /** How many times a change is tried when other nodes change the same task. */
     private static final int MAX_TRIES = 20;
