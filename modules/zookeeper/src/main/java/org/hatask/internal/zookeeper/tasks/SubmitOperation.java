@@ -172,8 +172,11 @@ final class SubmitOperation {
                         + " was not stored: its idempotency key was used before, and the record at "
                         + layout.task(id) + " in ZooKeeper cannot be read. Repair or delete that znode.");
             }
-            // The key's task was deleted manually, so delete the orphaned key and try again.
-            deadline.get(synchronizer.write(List.of(Op.delete(keyPath, 0)), () -> {}));
+            // Read the key again: retention may have removed it with its task, and another node may have reused it.
+            if (id.equals(deadline.get(synchronizer.fetchText(keyPath)))) {
+                // The key's task was deleted manually, so delete the orphaned key and try again.
+                deadline.get(synchronizer.write(List.of(Op.delete(keyPath, 0)), () -> {}));
+            }
             return false;
         }
         stored.put(task.id(), earlierTask);
