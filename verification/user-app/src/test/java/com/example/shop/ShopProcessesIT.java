@@ -18,8 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.hatask.HaCluster;
@@ -123,10 +121,8 @@ class ShopProcessesIT {
             eventually().until(() -> master().equals(Optional.of("dev")));
             assertThat(process.log()).contains("restartedMain");
             assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
-            Map<String, Long> before = threads(port);
-            assertThat(before).containsKey("ha-link-timer-#");
-            // This pool grows on demand, to one thread for each direction. A leak in both restarts would make three.
-            before.merge("ha-link-write-#", 2L, Math::max);
+            Map<Long, String> before = threads(port);
+            assertThat(before.values()).anyMatch(name -> name.startsWith("ha-link-timer-"));
 
             for (int restart = 1; restart <= 2; restart++) {
                 String incarnation = incarnation().orElseThrow();
@@ -142,8 +138,8 @@ class ShopProcessesIT {
                 assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             }
             eventually().untilAsserted(() -> assertThat(threads(port))
-                    .allSatisfy((kind, count) ->
-                            assertThat(count).as(kind).isLessThanOrEqualTo(before.getOrDefault(kind, 1L))));
+                    .as("no thread of the first run survives")
+                    .doesNotContainKeys(before.keySet().toArray(Long[]::new)));
         }
         eventually().until(() -> cluster.members().size() == 1);
     }
@@ -155,15 +151,19 @@ class ShopProcessesIT {
                 .findFirst();
     }
 
-    /** Counts by name pattern the threads of the engine, the ZooKeeper client and the web server, excluding request threads. */
-    private static Map<String, Long> threads(int port) throws IOException {
+    /** Returns by id the names of the threads of the engine, the ZooKeeper client and the web server, excluding request threads. */
+    private static Map<Long, String> threads(int port) throws IOException {
         URL endpoint =
                 URI.create("http://localhost:" + port + "/actuator/threaddump").toURL();
         JsonNode dump = new ObjectMapper().readTree(endpoint.openStream());
-        return dump.path("threads").findValues("threadName").stream()
-                .map(name -> name.asText().replaceAll("\\(.*\\)", "").replaceAll("[0-9]+", "#"))
-                .filter(name -> name.matches("ha-.*|Curator-.*|.*-(Event|Send)Thread|WebSocket.*|container-.*"))
-                .collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting()));
+        Map<Long, String> names = new TreeMap<>();
+        for (JsonNode thread : dump.path("threads")) {
+            String name = thread.path("threadName").asText();
+            if (name.matches("ha-.*|Curator-.*|.*-(Event|Send)Thread.*|WebSocket.*|container-.*")) {
+                names.put(thread.path("threadId").asLong(), name);
+            }
+        }
+        return names;
     }
 
     private static Optional<String> master() {
