@@ -213,7 +213,7 @@ public class HaAutoConfiguration {
         return new StateCodec(
                 Math.toIntExact(properties.link().maxMessageSize().toBytes()),
                 AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of(),
-                known::contains);
+                known);
     }
 
     @Bean

@@ -17,15 +17,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
-import org.hatask.Retry;
 import org.hatask.Role;
-import org.hatask.TaskArgumentException;
-import org.hatask.TaskResultException;
 import org.hatask.support.process.FreePorts;
+import org.hibernate.Hibernate;
+import org.hibernate.LazyInitializationException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -43,7 +41,6 @@ import org.springframework.transaction.annotation.Transactional;
 class LazyEntitiesTest {
 
     private static final List<ConfigurableApplicationContext> NODES = new ArrayList<>();
-    private static final AtomicInteger VISITS = new AtomicInteger();
 
     @Entity
     static class Owner {
@@ -51,7 +48,7 @@ class LazyEntitiesTest {
         @Id
         private String id;
 
-        @OneToMany(mappedBy = "owner", cascade = CascadeType.ALL)
+        @OneToMany(mappedBy = "owner", cascade = CascadeType.ALL, orphanRemoval = true)
         private List<Pet> pets = new ArrayList<>();
 
         protected Owner() {}
@@ -61,6 +58,14 @@ class LazyEntitiesTest {
             for (String pet : pets) {
                 this.pets.add(new Pet(pet, this));
             }
+        }
+
+        public String getId() {
+            return id;
+        }
+
+        public List<Pet> getPets() {
+            return pets;
         }
     }
 
@@ -91,7 +96,6 @@ class LazyEntitiesTest {
 
         @HaTask(role = Role.MASTER)
         public String examine(Owner owner) {
-            VISITS.incrementAndGet();
             return owner.id + " has "
                     + owner.pets.stream()
                             .map(pet -> pet.id + (pet.owner == owner ? "" : " of another"))
@@ -100,13 +104,17 @@ class LazyEntitiesTest {
 
         @HaTask(role = Role.MASTER)
         public String describe(Pet pet) {
-            return pet.id + " of " + pet.owner.id;
+            return pet.id + " of " + pet.owner.getId();
         }
 
-        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 3))
+        @HaTask(role = Role.MASTER)
         public Owner find(String id) {
-            VISITS.incrementAndGet();
             return register.inSession(entities -> entities.find(Owner.class, id));
+        }
+
+        @HaTask(role = Role.MASTER)
+        public Owner save(Owner owner) {
+            return register.inSession(entities -> entities.merge(owner));
         }
     }
 
@@ -165,40 +173,39 @@ class LazyEntitiesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void lazyAssociationsAreLoadedForTheCall(int caller) {
+    void loadedRelationsReachTheTask(int caller) {
         assertThat(NODES.get(0).getBean(HaCluster.class).isMaster()).isTrue();
 
-        assertThat(register(caller)
-                        .<String>inSession(entities -> vet(caller).examine(entities.find(Owner.class, "Ann"))))
-                .isEqualTo("Ann has [Rex, Tom]");
-        assertThat(register(caller)
-                        .<String>inSession(entities -> vet(caller).describe(entities.find(Pet.class, "Rex"))))
-                .isEqualTo("Rex of Ann");
-        assertThat(register(caller)
-                        .<String>inSession(entities -> vet(caller).examine(entities.getReference(Owner.class, "Ann"))))
+        assertThat(register(caller).<String>inSession(entities -> {
+                    Owner owner = entities.getReference(Owner.class, "Ann");
+                    Hibernate.initialize(owner.getPets());
+                    return vet(caller).examine(owner);
+                }))
                 .isEqualTo("Ann has [Rex, Tom]");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aDetachedLazyArgumentFailsTheCallBeforeItStarts(int caller) {
-        Owner detached = register(caller).inSession(entities -> entities.find(Owner.class, "Ann"));
-        int before = VISITS.get();
+    void anUnloadedRelationOfAnArgumentHasItsIdAndThrowsWhenUsed(int caller) {
+        Pet pet = register(caller).inSession(entities -> entities.find(Pet.class, "Rex"));
+        Owner owner = register(caller).inSession(entities -> entities.find(Owner.class, "Ann"));
 
-        assertThatThrownBy(() -> vet(caller).examine(detached))
-                .isInstanceOf(TaskArgumentException.class)
+        assertThat(vet(caller).describe(pet)).isEqualTo("Rex of Ann");
+        assertThatThrownBy(() -> vet(caller).examine(owner))
+                .isInstanceOf(LazyInitializationException.class)
                 .hasMessageContaining("pets");
-        assertThat(VISITS).hasValue(before);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aDetachedLazyResultIsNotRetried(int caller) {
-        int before = VISITS.get();
+    void savingAResultWithAnUnloadedRelationKeepsTheRelation(int caller) {
+        Owner found = vet(caller).find("Ann");
+        assertThat(Hibernate.isInitialized(found.getPets())).isFalse();
 
-        assertThatThrownBy(() -> vet(caller).find("Ann"))
-                .isInstanceOf(TaskResultException.class)
-                .hasMessageContaining("pets");
-        assertThat(VISITS).hasValue(before + 1);
+        vet(caller).save(found);
+
+        assertThat(register(caller)
+                        .<Integer>inSession(entities -> entities.find(Owner.class, "Ann").pets.size()))
+                .isEqualTo(2);
     }
 }

@@ -139,6 +139,10 @@ final class AllowedClasses {
 
     /** Returns the shape for a class name that was read from the input. */
     Shape find(ValuePosition position, String name, boolean restricted) throws ValueCodecException {
+        Shape unloaded = shapes.unloadedShape(position, name);
+        if (unloaded != null) {
+            return unloaded;
+        }
         JdkType known = JdkTypes.byName(name);
         Class<?> type = known != null ? known.key() : load(position, name, restricted);
         // This node does not have the exception class.

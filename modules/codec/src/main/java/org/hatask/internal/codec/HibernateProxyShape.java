@@ -1,47 +1,89 @@
 package org.hatask.internal.codec;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.util.Arrays;
-import org.springframework.util.ReflectionUtils;
+import java.io.IOException;
+import org.hibernate.Hibernate;
+import org.hibernate.Session;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.proxy.HibernateProxy;
+import org.hibernate.proxy.LazyInitializer;
+import org.jspecify.annotations.Nullable;
 
-/** Marks a lazy-loading Hibernate proxy. The writer serializes the entity behind the proxy instead of the proxy. */
-final class HibernateProxyShape extends Shape {
+/**
+ * Serializes an unloaded entity as its class and id. Reading creates a detached proxy, without a query. A loaded proxy
+ * is replaced by the entity behind it.
+ */
+final class HibernateProxyShape extends Shape implements LazyShape {
 
-    private static final String PROXY = "org.hibernate.proxy.HibernateProxy";
+    private final ValuePosition position;
+    private final ValuePosition[] partPositions;
+    private final HibernateShapes hibernate;
 
-    HibernateProxyShape(Class<?> type) {
-        super(type.getName(), type);
+    HibernateProxyShape(ValuePosition position, Shapes shapes, HibernateShapes hibernate) {
+        super(Shapes.UNLOADED_ENTITY, position.declared().raw());
+        this.position = position;
+        this.partPositions = new ValuePosition[] {shapes.position(Class.class), shapes.position(Object.class)};
+        this.hibernate = hibernate;
     }
 
-    static boolean isProxy(Class<?> type) {
-        return Arrays.stream(type.getInterfaces()).map(Class::getName).anyMatch(PROXY::equals);
+    private static LazyInitializer initializer(Object proxy) {
+        return ((HibernateProxy) proxy).getHibernateLazyInitializer();
     }
 
-    /** Returns the entity behind the proxy. Hibernate loads the entity if the session is still open. */
-    Object unwrap(Object proxy) throws ValueCodecException {
-        try {
-            return call(call(proxy, "getHibernateLazyInitializer"), "getImplementation");
-        } catch (InvocationTargetException e) {
-            throw AccessFailures.translate(e.getTargetException());
-        } catch (ReflectiveOperationException e) {
-            throw new ValueCodecException("is a proxy of an unsupported Hibernate version", e);
+    @Override
+    public void loadIfAttached(Object value) {
+        if (HibernateShapes.isOpen(initializer(value).getSession())) {
+            Hibernate.initialize(value);
         }
     }
 
-    private static Object call(Object target, String name) throws ReflectiveOperationException {
-        Method method = target.getClass().getMethod(name);
-        ReflectionUtils.makeAccessible(method);
-        return method.invoke(target);
+    @Override
+    public Object unwrap(Object value) {
+        return Hibernate.isInitialized(value) ? Hibernate.unproxy(value) : value;
     }
 
     @Override
-    void write(StateWriter out, Object value) {
-        throw new IllegalStateException("A Hibernate proxy must be unwrapped before it is written");
+    public Shape shapeOf(Object value) {
+        return this;
     }
 
     @Override
-    Object read(StateReader in, int number) {
-        throw new IllegalStateException("A Hibernate proxy never occurs in serialized input");
+    void write(StateWriter out, Object value) throws IOException {
+        @Nullable
+        Object[] parts = value instanceof HibernateProxy
+                ? new Object[] {
+                    initializer(value).getPersistentClass(), initializer(value).getInternalIdentifier()
+                }
+                : new Object[] {value.getClass(), EnhancedEntityShape.idOf(value)};
+        out.writeItems(parts, partPositions);
+    }
+
+    @Override
+    Object read(StateReader in, int number) throws IOException {
+        in.startArray("unloaded entity");
+        return in.assemble(number, in.readItems(true, partPositions), parts -> {
+            if (parts.length != 2 || !(parts[0] instanceof Class<?> type) || !position.accepts(type)) {
+                throw in.typeMismatch(position.toString());
+            }
+            EntityPersister persister = hibernate.persister(type);
+            if (!persister.getIdentifierType().getReturnedClass().isInstance(parts[1])) {
+                throw new ValueCodecException("has an id that is not valid for the entity " + type.getName());
+            }
+            return detachedReference(persister, JdkValues.get(parts, 1));
+        });
+    }
+
+    private static Object detachedReference(EntityPersister persister, Object id) throws ValueCodecException {
+        boolean hasProxyClass = persister.getRepresentationStrategy().getProxyFactory() != null;
+        if (hasProxyClass && !HibernateShapes.loadsWhenDetached(persister.getFactory())) {
+            return persister.createProxy(id, null);
+        }
+        if (!hasProxyClass && !persister.isInstrumented()) {
+            throw new ValueCodecException("is an unloaded " + persister.getEntityName()
+                    + ", but Hibernate cannot create a proxy of that class on this node; load the entity first");
+        }
+        // Only a session creates an enhanced entity, or a proxy that can load itself. The session uses no connection.
+        try (Session session = persister.getFactory().openSession()) {
+            return session.getReference(persister.getEntityName(), id);
+        }
     }
 }

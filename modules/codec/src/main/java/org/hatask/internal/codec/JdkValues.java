@@ -61,9 +61,10 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ByteArrayResource;
 
 /**
- * Registers the supported JDK values other than collections. Their fields are not accessible by reflection, so each
+ * Registers the supported JDK values other than collections, and Spring's resource in memory. Their fields are not accessible by reflection, so each
  * entry defines how to write and recreate a value. A <em>scalar</em> is one JSON string, number or boolean. A
  * <em>composite</em> is a JSON array of parts, and a <em>holder</em> is a composite with one part. To add a type, add a
  * line to the static initializer.
@@ -242,6 +243,12 @@ final class JdkValues {
                         ? InetSocketAddress.createUnresolved(get(parts, 1), get(parts, 2))
                         : new InetSocketAddress((InetAddress) parts[0], get(parts, 2)),
                 types(InetAddress.class, String.class, int.class));
+
+        composite(
+                ByteArrayResource.class,
+                value -> new Object[] {value.getByteArray(), value.getFilename()},
+                parts -> NamedBytes.of(get(parts, 0), (String) parts[1]),
+                types(byte[].class, String.class));
 
         entry(SimpleEntry.class.getName(), SimpleEntry.class, SimpleEntry::new);
         entry(SimpleImmutableEntry.class.getName(), SimpleImmutableEntry.class, SimpleImmutableEntry::new);

@@ -4,6 +4,7 @@ import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,9 +23,9 @@ import org.springframework.core.PriorityOrdered;
  * <p>Beans come from two sources. As a post-processor, this class receives each bean that the context creates, in any
  * scope, and each product of a factory bean. It runs first, and so receives the instances before they are proxied.
  * Beans that bypass this post-processor, such as registered instances and the beans of parent contexts, come from the
- * singleton registries. This class never creates a bean and holds only weak references. Thread-safe.
+ * singleton registries. Recognizing a bean never creates one. This class holds only weak references. Thread-safe.
  */
-public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
+public final class KnownBeans implements ApplicationBeans, BeanPostProcessor, PriorityOrdered {
 
     private final BeanFactory factory;
     private final Set<WeakIdentity> beans = ConcurrentHashMap.newKeySet();
@@ -54,7 +55,12 @@ public final class KnownBeans implements BeanPostProcessor, PriorityOrdered {
         return bean;
     }
 
-    /** Returns whether this instance is a bean, or the target of a bean that is a proxy. */
+    @Override
+    public <T> List<T> ofType(Class<T> type) {
+        return factory.getBeanProvider(type).stream().toList();
+    }
+
+    @Override
     public boolean contains(Object object) {
         addSingletons();
         return beans.contains(new WeakIdentity(object, null));

@@ -28,6 +28,9 @@ import java.util.stream.BaseStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.InputStreamSource;
+import org.springframework.core.io.Resource;
 import org.springframework.stereotype.Component;
 
 /**
@@ -40,6 +43,7 @@ final class NonSerializableTypes {
             BaseStream.class,
             Iterator.class,
             InputStream.class,
+            InputStreamSource.class,
             OutputStream.class,
             Reader.class,
             Writer.class,
@@ -75,7 +79,6 @@ final class NonSerializableTypes {
             "jakarta.servlet.http.HttpSession",
             "jakarta.persistence.EntityManager",
             "jakarta.persistence.EntityManagerFactory",
-            "org.springframework.core.io.InputStreamSource",
             "org.springframework.core.env.PropertyResolver",
             "org.springframework.web.context.request.RequestAttributes",
             "org.springframework.beans.factory.BeanFactory",
@@ -96,7 +99,8 @@ final class NonSerializableTypes {
             return "is a " + type.getName() + ", which is a Spring bean and cannot be serialized";
         }
         if (isProcessBound(type)) {
-            return "is a " + type.getName() + ", which is bound to its process and cannot be serialized";
+            return "is a " + type.getName() + ", which is bound to its process and cannot be serialized"
+                    + (InputStreamSource.class.isAssignableFrom(type) ? "; use a byte[] or a ByteArrayResource" : "");
         }
         return JdkTypes.isJdkClass(type) && !type.isInterface() && !Throwable.class.isAssignableFrom(type)
                 ? "is a " + type.getName() + ", which is an unsupported JDK class with inaccessible fields"
@@ -104,6 +108,9 @@ final class NonSerializableTypes {
     }
 
     private static boolean isProcessBound(Class<?> type) {
+        if (ByteArrayResource.class.isAssignableFrom(type)) {
+            return false;
+        }
         return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || hasProcessBoundName(type);
     }
 
@@ -118,6 +125,9 @@ final class NonSerializableTypes {
     static @Nullable String findProblemOfDeclaredType(Class<?> type) {
         if (type.getPackageName().equals("java.util.function") || type == Runnable.class || type == Callable.class) {
             return "is a " + type.getName() + ", which is a function and cannot be serialized";
+        }
+        if (type == Resource.class || type == InputStreamSource.class) {
+            return null; // The value may be a ByteArrayResource.
         }
         boolean mayHaveSerializableSubtype =
                 JdkTypes.isJdkClass(type) && (type.isInterface() || JdkTypes.isSupertype(type));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -19,7 +20,33 @@ import org.springframework.util.ClassUtils;
  */
 final class Shapes {
 
+    /** The type name of an unloaded JPA entity in the serialized form. */
+    static final String UNLOADED_ENTITY = "unloaded entity";
+
+    /** The type name of an unloaded JPA collection in the serialized form. */
+    static final String UNLOADED_COLLECTION = "unloaded collection";
+
+    private static final boolean HAS_HIBERNATE =
+            ClassUtils.isPresent("org.hibernate.metamodel.MappingMetamodel", Shapes.class.getClassLoader());
+
     private final Map<DeclaredType, ValuePosition> positions = new ConcurrentHashMap<>();
+    private final @Nullable HibernateShapes hibernate;
+
+    Shapes(ApplicationBeans beans) {
+        this.hibernate = HAS_HIBERNATE ? new HibernateShapes(this, beans) : null;
+    }
+
+    /** Returns the shape of an unloaded JPA entity or collection, or null if the type name is that of another value. */
+    @Nullable
+    Shape unloadedShape(ValuePosition position, String name) throws ValueCodecException {
+        if (!name.equals(UNLOADED_ENTITY) && !name.equals(UNLOADED_COLLECTION)) {
+            return null;
+        }
+        if (hibernate == null) {
+            throw new ValueCodecException("is an " + name + ", but this node does not have Hibernate; pass a DTO");
+        }
+        return name.equals(UNLOADED_ENTITY) ? hibernate.entityReference(position) : hibernate.collection(position);
+    }
 
     ValuePosition position(Type type) {
         return position(DeclaredType.of(type));
@@ -52,8 +79,12 @@ final class Shapes {
 
     /** Selects the shape for instances of this class at this position. */
     Shape selectShape(ValuePosition position, Class<?> type) throws ValueCodecException {
-        if (HibernateProxyShape.isProxy(type)) {
-            return new HibernateProxyShape(type);
+        Shape lazy = hibernate == null ? null : hibernate.select(position, type);
+        if (lazy != null) {
+            return lazy;
+        }
+        if (NamedBytes.replaces(type)) {
+            return position.shape(ByteArrayResource.class);
         }
         if (type.isArray()) {
             return new ArrayShape(type, position(component(position.declared(), type)));
@@ -94,9 +125,11 @@ final class Shapes {
         if (type.isRecord()) {
             return new RecordShape(declared, this);
         }
-        return Throwable.class.isAssignableFrom(type)
-                ? new ThrowableShape(declared, this)
-                : new ObjectShape(declared, this);
+        if (Throwable.class.isAssignableFrom(type)) {
+            return new ThrowableShape(declared, this);
+        }
+        ObjectShape fields = new ObjectShape(declared, this);
+        return hibernate == null ? fields : hibernate.withLazyAttributes(position, fields);
     }
 
     private static DeclaredType component(DeclaredType declared, Class<?> array) {
@@ -105,9 +138,6 @@ final class Shapes {
 
     /** Returns whether the class has state that only its own serialization code can write. */
     private static boolean needsCustomSerialization(Class<?> type) {
-        if (type.getName().startsWith("org.hibernate.collection.")) {
-            return true;
-        }
         boolean isContainer = JdkContainers.standardClass(type) != null;
         boolean hasSerializationMethod = false;
         boolean hasTransientField = false;

@@ -39,7 +39,7 @@ public final class StateFormat {
     /** The maximum length of a JSON member name, in characters. */
     static final int MAX_NAME_LENGTH = 50_000;
 
-    private final Shapes shapes = new Shapes();
+    private final Shapes shapes;
     private final Map<Class<?>, Optional<Shape>> immutableShapes = new ConcurrentHashMap<>();
     private final JsonFactory factory;
     private final Collection<String> packages;
@@ -51,10 +51,11 @@ public final class StateFormat {
      *
      * @param maxLength the maximum total size, in bytes, of the values that are written together
      * @param packages the application's packages; all classes in them and in their subpackages are allowed
-     * @param isBean recognizes beans, which are omitted from exceptions
+     * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      */
-    public StateFormat(int maxLength, Collection<String> packages, Predicate<Object> isBean) {
-        this.isBean = isBean;
+    public StateFormat(int maxLength, Collection<String> packages, ApplicationBeans beans) {
+        this.shapes = new Shapes(beans);
+        this.isBean = beans::contains;
         this.maxLength = maxLength;
         this.packages = List.copyOf(packages);
         this.factory = JsonFactory.builder()
@@ -215,7 +216,7 @@ public final class StateFormat {
                 writer.startArray();
                 for (int i = 0; i < positions.length; i++) {
                     try {
-                        writer.writeValue(positions[i], values[i]);
+                        writer.writeTopLevel(positions[i], values[i]);
                     } catch (ValueCodecException e) {
                         throw e.prependPath(names[i]);
                     }

@@ -159,6 +159,21 @@ final class StateWriter {
         json.writeEndArray();
     }
 
+    /**
+     * Writes an argument or a result. If that value is itself a lazy object with an open session, it is loaded, because
+     * the receiver is certain to use it.
+     */
+    void writeTopLevel(ValuePosition position, @Nullable Object value) throws IOException {
+        if (value != null && position.shape(value.getClass()) instanceof LazyShape lazy) {
+            try {
+                lazy.loadIfAttached(value);
+            } catch (RuntimeException e) {
+                throw AccessFailures.translate(e);
+            }
+        }
+        writeValue(position, value);
+    }
+
     void writeValue(ValuePosition position, @Nullable Object value) throws IOException {
         if (value == null) {
             json.writeNull();
@@ -168,9 +183,13 @@ final class StateWriter {
             throw new OutputTooLongException();
         }
         Shape shape = position.shape(value.getClass());
-        if (shape instanceof HibernateProxyShape proxyShape) {
-            writeValue(position, proxyShape.unwrap(value));
-            return;
+        if (shape instanceof LazyShape lazy) {
+            Object target = lazy.unwrap(value);
+            if (target != value) {
+                writeValue(position, target);
+                return;
+            }
+            shape = lazy.shapeOf(value);
         }
         if (shape.hasIdentity() || shape.hasMembers()) {
             rejectBean(value);

@@ -14,11 +14,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.codec.ApplicationBeans;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.ValueCodecException;
 import org.jspecify.annotations.Nullable;
@@ -58,10 +58,10 @@ public final class StateCodec implements ArgumentCodec {
      * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the size of values
      * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
      *     the task's method does not declare them
-     * @param isBean recognizes Spring beans, which are omitted from exceptions
+     * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      */
-    public StateCodec(int maxMessageSize, Collection<String> packages, Predicate<Object> isBean) {
-        this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, isBean);
+    public StateCodec(int maxMessageSize, Collection<String> packages, ApplicationBeans beans) {
+        this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
     }
 
     private TaskFormats formats(TaskDefinition task) {
