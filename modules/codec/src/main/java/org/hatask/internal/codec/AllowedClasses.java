@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@linkplain ValuePosition position} is a parameter, a result, a field or a container element, with its declared
  * type. The <em>signature</em> is the set of types that the task method declares.
  *
- * <p>The allowed classes are JDK values, the classes in the application's packages, the classes that the task's
+ * <p>The allowed classes are the values of the JDK and of Kotlin's library, the classes in the application's packages, the classes that the task's
  * signature declares at any depth, and the declared type of a field of an allowed class. A declared type also allows
  * its subtypes in the same package.
  *
@@ -191,6 +191,7 @@ final class AllowedClasses {
                 || signatureByPackage.containsKey(packageName)
                 || declared.getPackageName().equals(packageName)
                 || isLibraryValue(name)
+                || KotlinTypes.isValue(name)
                 || JsonNodeShape.isTree(name);
     }
 
@@ -204,7 +205,7 @@ final class AllowedClasses {
     }
 
     private ClassCategory classify(Class<?> type) {
-        if (JdkTypes.isJdkClass(type) || JdkTypes.of(type) != null) {
+        if (JdkTypes.isJdkClass(type) || JdkTypes.of(type) != null || KotlinTypes.isValue(type.getName())) {
             return ClassCategory.JDK;
         }
         if (isApplicationPackage(type.getPackageName())) {

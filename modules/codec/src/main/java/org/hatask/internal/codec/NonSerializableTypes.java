@@ -71,6 +71,10 @@ final class NonSerializableTypes {
     /** Process-bound types of optional libraries. They are listed by name, because the libraries may be absent. */
     private static final Set<String> PROCESS_BOUND_NAMES = Set.of(
             "org.reactivestreams.Publisher",
+            "kotlin.sequences.Sequence",
+            "kotlinx.coroutines.Job",
+            "kotlinx.coroutines.channels.ReceiveChannel",
+            "kotlinx.coroutines.flow.Flow",
             "org.slf4j.Logger",
             "org.apache.commons.logging.Log",
             "org.apache.logging.log4j.Logger",
@@ -123,7 +127,10 @@ final class NonSerializableTypes {
 
     /** Checks a declared type like {@link #findProblem}, but considers that the values may be instances of subtypes. */
     static @Nullable String findProblemOfDeclaredType(Class<?> type) {
-        if (type.getPackageName().equals("java.util.function") || type == Runnable.class || type == Callable.class) {
+        if (type.getPackageName().equals("java.util.function")
+                || type.getPackageName().equals("kotlin.jvm.functions")
+                || type == Runnable.class
+                || type == Callable.class) {
             return "is a " + type.getName() + ", which is a function and cannot be serialized";
         }
         if (type == Resource.class || type == InputStreamSource.class) {

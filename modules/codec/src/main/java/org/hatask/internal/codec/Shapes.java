@@ -107,6 +107,10 @@ final class Shapes {
         if (reason != null) {
             throw new ValueCodecException(reason);
         }
+        Shape kotlinShape = KotlinTypes.selectShape(this, position, type);
+        if (kotlinShape != null) {
+            return kotlinShape;
+        }
         Class<?> standardContainer = JdkContainers.standardClass(type);
         if (standardContainer != null
                 && (type.isAnonymousClass() || needsCustomSerialization(type))
