@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
+import org.hatask.internal.execute.KotlinFunctions;
 import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.generate.GenerationContext;
@@ -42,7 +43,7 @@ final class TaskHints implements BeanRegistrationAotProcessor {
             for (Method task : tasks) {
                 hints.registerMethod(task, ExecutableMode.INVOKE);
                 bindingHints.registerReflectionHints(hints, task.getGenericParameterTypes());
-                bindingHints.registerReflectionHints(hints, task.getGenericReturnType());
+                bindingHints.registerReflectionHints(hints, KotlinFunctions.returnType(task));
             }
         }
     }

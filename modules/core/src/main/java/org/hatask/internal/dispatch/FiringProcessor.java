@@ -1,14 +1,24 @@
 package org.hatask.internal.dispatch;
 
+import io.micrometer.observation.ObservationRegistry;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import org.hatask.internal.execute.Coroutines;
+import org.hatask.internal.execute.KotlinFunctions;
 import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Extends Spring's {@code @Scheduled} processor to mark the thread while the scheduler fires a method. A
@@ -22,8 +32,37 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     /** The method that the scheduler is firing on this thread, until {@link #consumeFiring} is called. */
     private static final ThreadLocal<@Nullable Method> FIRED_METHOD = new ThreadLocal<>();
 
+    /** The suspending task that {@link #processScheduled} is registering on this thread. */
+    private static final ThreadLocal<@Nullable Method> SUSPENDING_TASK = new ThreadLocal<>();
+
+    /**
+     * Spring schedules a Kotlin {@code suspend} function without {@link #createRunnable}, so its firings would not be
+     * marked. A plain method therefore stands in for such a task until the runnable is created.
+     */
+    @Override
+    protected void processScheduled(Scheduled scheduled, Method method, Object bean) {
+        if (!KotlinFunctions.isSuspending(method)
+                || method.getParameterCount() > 1
+                || !TaskDefinitionFactory.taskMethods(AopProxyUtils.ultimateTargetClass(bean))
+                        .contains(method)) {
+            super.processScheduled(scheduled, method, bean);
+            return;
+        }
+        SUSPENDING_TASK.set(method);
+        try {
+            super.processScheduled(scheduled, ClassUtils.getMethod(Object.class, "toString"), bean);
+        } finally {
+            SUSPENDING_TASK.remove();
+        }
+    }
+
     @Override
     protected Runnable createRunnable(Object target, Method method, @Nullable String qualifier) {
+        Method suspending = SUSPENDING_TASK.get();
+        if (suspending != null) {
+            Method invocable = AopUtils.selectInvocableMethod(suspending, target.getClass());
+            return new Firing(new SuspendingRunnable(target, invocable, qualifier), suspending);
+        }
         return new Firing((ScheduledMethodRunnable) super.createRunnable(target, method, qualifier), method);
     }
 
@@ -46,6 +85,26 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         }
         FIRED_METHOD.remove();
         return ScheduledTimes.scheduledTime(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
+    }
+
+    /** Calls a {@code suspend} function and waits for its end. */
+    private static final class SuspendingRunnable extends ScheduledMethodRunnable {
+
+        SuspendingRunnable(Object target, Method method, @Nullable String qualifier) {
+            super(target, method, qualifier, () -> ObservationRegistry.NOOP);
+            ReflectionUtils.makeAccessible(method);
+        }
+
+        @Override
+        public void run() {
+            try {
+                Coroutines.run(getMethod(), getTarget(), new Object[0]);
+            } catch (InvocationTargetException e) {
+                ReflectionUtils.rethrowRuntimeException(e.getTargetException());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     /**

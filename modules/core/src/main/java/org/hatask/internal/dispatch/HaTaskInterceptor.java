@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.execute.Coroutines;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskInvoker;
@@ -80,9 +82,20 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             return invocation.proceed();
         }
         Engine services = engine.get();
-        if (!task.isReactive()) {
-            return dispatch(task, invocation, services);
+        if (task.isSuspending()) {
+            return Coroutines.suspendCaller(task, invocation.getArguments(), defer(task, invocation, services));
         }
+        return task.isReactive() ? defer(task, invocation, services) : dispatch(task, invocation, services);
+    }
+
+    /** Returns the arguments without the continuation of a Kotlin {@code suspend} function. */
+    private static @Nullable Object[] arguments(TaskDefinition task, MethodInvocation invocation) {
+        @Nullable Object[] all = invocation.getArguments();
+        int declared = task.parameterTypes().size();
+        return all.length > declared ? Arrays.copyOf(all, declared) : all;
+    }
+
+    private Mono<?> defer(TaskDefinition task, MethodInvocation invocation, Engine services) {
         // The subscription may happen on another thread than the call of the method.
         int depthAtAssembly = Nesting.depthOfNextCall();
         return Mono.deferContextual(context -> Nesting.continueAt(
@@ -136,7 +149,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             throws Throwable {
         try {
             Object result = call(task.asRun(), invocation, services);
-            services.durable().recordFiring(task, null);
+            if (task.isSuspending() && result instanceof CompletableFuture<?> future) {
+                future.whenComplete((value, error) -> services.durable().recordFiring(task, error));
+            } else {
+                services.durable().recordFiring(task, null);
+            }
             return result;
         } catch (Throwable e) {
             services.durable().recordFiring(task, e);
@@ -147,7 +164,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine services)
             throws Throwable {
         // With SKIP or REJECT the call is never sent to another node, so this node must have the role.
-        if (task.offRole() != OffRole.FORWARD && !hasRole(task, invocation.getArguments(), services)) {
+        if (task.offRole() != OffRole.FORWARD && !hasRole(task, arguments(task, invocation), services)) {
             if (task.offRole() == OffRole.SKIP) {
                 return defaultResult(task);
             }
@@ -165,11 +182,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             check.beforeCall(task);
         }
         if (task.isDurable()) {
-            return services.durable().call(task, invocation.getArguments(), FiringProcessor.consumeFiring(task));
+            return services.durable().call(task, arguments(task, invocation), FiringProcessor.consumeFiring(task));
         }
         return task.async()
-                ? services.dispatcher().callAsync(task, invocation.getArguments())
-                : services.dispatcher().call(task, invocation.getArguments());
+                ? services.dispatcher().callAsync(task, arguments(task, invocation))
+                : services.dispatcher().call(task, arguments(task, invocation));
     }
 
     /** Returns whether the application has passed the call to a Spring scheduler itself, without {@code @Scheduled}. */

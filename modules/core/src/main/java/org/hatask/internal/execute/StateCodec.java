@@ -73,7 +73,7 @@ public final class StateCodec implements ArgumentCodec {
         Class<?> declaringClass = task.method().getDeclaringClass();
         Map<String, Type> arguments = new LinkedHashMap<>();
         Parameter[] parameters = task.method().getParameters();
-        for (int i = 0; i < parameters.length; i++) {
+        for (int i = 0; i < task.parameterTypes().size(); i++) {
             arguments.put(parameters[i].getName(), task.parameterTypes().get(i));
         }
         Map<String, Type> error = new LinkedHashMap<>();

@@ -44,8 +44,8 @@ import reactor.core.publisher.Mono;
  *     schedule
  * @param initialDelay the delay before the first run of a schedule without a cron expression
  * @param misfire how missed scheduled times are handled
- * @param async whether the method returns a {@code CompletableFuture} or a {@code Mono}, so that the caller does not
- *     block
+ * @param async whether the method returns a {@code CompletableFuture} or a {@code Mono}, or suspends its
+ *     caller until the result arrives, so that the caller does not block
  * @param parameterTypes the generic types of the parameters
  * @param resultType the generic type of the result; for a future or {@code Mono}, the type of its value
  * @param signature the parameter and result types as text, which must be equal on the calling and the executing node
@@ -198,6 +198,11 @@ public record TaskDefinition(
     /** Returns whether the method returns a {@code Mono}. The subscription then executes the task, not the call. */
     public boolean isReactive() {
         return method.getReturnType() == Mono.class;
+    }
+
+    /** Returns whether the method is a Kotlin {@code suspend} function; see {@link Coroutines}. */
+    public boolean isSuspending() {
+        return KotlinFunctions.isSuspending(method);
     }
 
     /** Compares by name, because a registry has one definition for each name. */

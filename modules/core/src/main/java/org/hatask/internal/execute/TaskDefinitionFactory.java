@@ -134,9 +134,9 @@ public final class TaskDefinitionFactory {
         return MethodIntrospector.selectMethods(beanClass, (Method method) -> {
             HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
             if (onMethod != null) {
-                return new FoundAnnotation(onMethod, true);
+                return KotlinFunctions.isGeneratedOverload(method) ? null : new FoundAnnotation(onMethod, true);
             }
-            if (onTypes.isEmpty() || !isBusinessMethod(method)) {
+            if (onTypes.isEmpty() || !isBusinessMethod(method) || KotlinFunctions.isGeneratedOverload(method)) {
                 return null;
             }
             HaTask onType = annotationOfType(onTypes, beanClass, method);
@@ -214,13 +214,14 @@ public final class TaskDefinitionFactory {
             this.onMethod = found.onMethod();
             String declared = placeholders.apply(annotation.name());
             String prefix = declared.isBlank() ? beanName : declared;
-            this.name = onMethod && !declared.isBlank() ? declared : prefix + "." + method.getName();
+            this.name = onMethod && !declared.isBlank() ? declared : prefix + "." + KotlinFunctions.name(method);
             this.override = overrides.getOrDefault(name, TaskOverride.NONE);
             this.schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
             this.where = "Method " + describe() + " of bean '" + beanName + "'";
         }
 
         TaskDefinition definition() {
+            KotlinFunctions.check(where, beanClass, method, or(override.offRole(), annotation.offRole()));
             checkInterceptable();
             checkNotAsync();
             checkReactive();
@@ -262,10 +263,15 @@ public final class TaskDefinitionFactory {
                     timings(),
                     initialDelay(),
                     or(override.misfire(), annotation.misfire()),
-                    async,
+                    async || suspendsForResult(delivery, result),
                     parameters,
                     result,
                     signature(parameters, result));
+        }
+
+        /** A durable function without a result returns as soon as its task is stored, as a void method does. */
+        private boolean suspendsForResult(Delivery delivery, Type result) {
+            return KotlinFunctions.isSuspending(method) && (delivery != Delivery.DURABLE || result != void.class);
         }
 
         private void checkInterceptable() {
@@ -392,7 +398,7 @@ public final class TaskDefinitionFactory {
                         "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
             }
             // An annotation on a type gives only the prefix of the task names, as with the current name.
-            String suffix = configured != null || onMethod ? "" : "." + method.getName();
+            String suffix = configured != null || onMethod ? "" : "." + KotlinFunctions.name(method);
             return declared.stream().map(former -> former + suffix).toList();
         }
 
@@ -482,7 +488,10 @@ public final class TaskDefinitionFactory {
         private Delivery delivery() {
             Delivery delivery = or(override.delivery(), annotation.delivery());
             Class<?> result = method.getReturnType();
-            if (delivery == Delivery.DURABLE && result != void.class && result != CompletableFuture.class) {
+            if (delivery == Delivery.DURABLE
+                    && result != void.class
+                    && result != CompletableFuture.class
+                    && !KotlinFunctions.isSuspending(method)) {
                 throw invalid(
                         "is a durable task but returns " + result.getName() + ".",
                         "Return void or a CompletableFuture of the value, or remove delivery = DURABLE (or ha.tasks.\"["
@@ -591,7 +600,7 @@ public final class TaskDefinitionFactory {
 
         private List<Type> parameterTypes() {
             List<Type> types = new ArrayList<>();
-            Type[] declared = method.getGenericParameterTypes();
+            Type[] declared = KotlinFunctions.parameterTypes(method);
             for (int i = 0; i < declared.length; i++) {
                 Type type = GenericTypeResolver.resolveType(declared[i], beanClass);
                 requireSerializable(method.getParameters()[i].getName(), type);
@@ -601,7 +610,7 @@ public final class TaskDefinitionFactory {
         }
 
         private Type resultType(boolean async) {
-            Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
+            Type declared = GenericTypeResolver.resolveType(KotlinFunctions.returnType(method), beanClass);
             if (!async && Future.class.isAssignableFrom(method.getReturnType())) {
                 throw invalid(
                         "returns " + method.getReturnType().getName() + ", which cannot be sent to another node.",
@@ -630,7 +639,7 @@ public final class TaskDefinitionFactory {
         }
 
         private String describe() {
-            return method.getDeclaringClass().getSimpleName() + "." + method.getName() + "("
+            return method.getDeclaringClass().getSimpleName() + "." + KotlinFunctions.name(method) + "("
                     + Arrays.stream(method.getParameterTypes())
                             .map(Class::getSimpleName)
                             .collect(Collectors.joining(", "))

@@ -48,7 +48,9 @@ public final class TaskInvoker {
         });
         markedTask.set(task);
         try {
-            return toFuture(method.invoke(bean, arguments));
+            return task.isSuspending()
+                    ? Coroutines.runTask(task, method, bean, arguments)
+                    : toFuture(method.invoke(bean, arguments));
         } catch (InvocationTargetException e) {
             if (e.getTargetException() instanceof Exception exception) {
                 throw exception;

@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
+import org.hatask.internal.execute.KotlinFunctions;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
@@ -23,14 +24,14 @@ final class ArgumentWidening {
 
     private ArgumentWidening() {}
 
-    /** Returns a copy of the arguments in which numbers are widened to the parameter types (JLS 5.1.2). Other arguments are unchanged. */
+    /** Returns a copy of the arguments in which numbers are widened to the parameter types (JLS 5.1.2), and Kotlin's value
+     * classes are unboxed. Other arguments are unchanged. */
     static @Nullable Object[] widen(TaskDefinition task, @Nullable Object[] arguments) {
         @Nullable Object[] widened = arguments.clone();
         for (int i = 0; i < widened.length; i++) {
-            Object argument = widened[i];
-            if (argument != null) {
-                widened[i] = widen(boxed(task.parameterTypes().get(i)), argument);
-            }
+            Object argument = KotlinFunctions.unbox(widened[i], task.method().getParameterTypes()[i]);
+            widened[i] =
+                    argument == null ? null : widen(boxed(task.parameterTypes().get(i)), argument);
         }
         return widened;
     }

@@ -1,0 +1,200 @@
+package org.hatask.internal.execute;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import org.hatask.OffRole;
+import org.hatask.internal.cluster.DefaultReturnValue;
+import org.jspecify.annotations.Nullable;
+import org.springframework.asm.AnnotationVisitor;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+
+/**
+ * Recovers the declaration of a Kotlin function from its compiled method, and rejects functions that cannot be tasks.
+ * Needs no Kotlin library, and treats the methods of Java classes as they are declared.
+ */
+public final class KotlinFunctions {
+
+    /**
+     * Matches the suffixes that the compiler adds to a name: a hash if the signature has a value class, and the name of
+     * the module if the function is {@code internal}.
+     */
+    private static final Pattern NAME_SUFFIXES = Pattern.compile("(-[\\w-]{7})?(\\$.*)?$");
+
+    private static final Set<String> STREAMS = Set.of(
+            "kotlinx.coroutines.flow.Flow", "kotlinx.coroutines.channels.ReceiveChannel", "kotlin.sequences.Sequence");
+
+    private KotlinFunctions() {}
+
+    /** Returns whether the method is a {@code suspend} function, whose last parameter is its continuation. */
+    public static boolean isSuspending(Method method) {
+        return KotlinDetector.isSuspendingFunction(method);
+    }
+
+    /** Returns the name in the source code. */
+    static String name(Method method) {
+        return KotlinDetector.isKotlinType(method.getDeclaringClass())
+                ? NAME_SUFFIXES.matcher(method.getName()).replaceFirst("")
+                : method.getName();
+    }
+
+    /** Returns the parameter types without the continuation. */
+    static Type[] parameterTypes(Method method) {
+        Type[] types = method.getGenericParameterTypes();
+        return isSuspending(method) ? Arrays.copyOf(types, types.length - 1) : types;
+    }
+
+    /** Returns the result type in the source code; {@code void} for a suspending function that returns {@code Unit}. */
+    public static Type returnType(Method method) {
+        if (!isSuspending(method)) {
+            return method.getGenericReturnType();
+        }
+        Type type = method.getGenericParameterTypes()[method.getParameterCount() - 1]
+                        instanceof ParameterizedType continuation
+                ? continuation.getActualTypeArguments()[0]
+                : Object.class;
+        if (type instanceof WildcardType wildcard) {
+            type = wildcard.getLowerBounds().length > 0 ? wildcard.getLowerBounds()[0] : Object.class;
+        }
+        return type.getTypeName().equals("kotlin.Unit") ? void.class : type;
+    }
+
+    /**
+     * Returns whether {@code @JvmOverloads} has generated the method. Such a method has a copy of the annotations, but
+     * only calls the declared function, which is the task.
+     */
+    static boolean isGeneratedOverload(Method method) {
+        Class<?> owner = method.getDeclaringClass();
+        // The method that fills in default arguments also takes the receiver, a bit mask and a marker.
+        return Modifier.isFinal(method.getModifiers())
+                && KotlinDetector.isKotlinType(owner)
+                && Arrays.stream(owner.getDeclaredMethods())
+                        .anyMatch(other -> other.getName().equals(method.getName() + "$default")
+                                && other.getParameterCount() > method.getParameterCount() + 3);
+    }
+
+    /** Returns the content of a value class if the parameter is compiled to that content, and otherwise the argument. */
+    public static @Nullable Object unbox(@Nullable Object argument, Class<?> parameter) {
+        Method unbox = argument == null || parameter == argument.getClass()
+                ? null
+                : ClassUtils.getMethodIfAvailable(argument.getClass(), "unbox-impl");
+        if (unbox == null || unbox.getReturnType() != parameter || parameter == Object.class) {
+            return argument;
+        }
+        ReflectionUtils.makeAccessible(unbox);
+        return ReflectionUtils.invokeMethod(unbox, argument);
+    }
+
+    /**
+     * Checks the rules that apply only to Kotlin.
+     *
+     * @param where names the method and its bean in messages
+     * @throws InvalidTaskException if the function cannot be a task
+     */
+    static void check(String where, Class<?> beanClass, Method method, OffRole offRole) {
+        if (!KotlinDetector.isKotlinType(method.getDeclaringClass())) {
+            return;
+        }
+        // An interface proxy is no alternative for a final class, because it wraps exceptions such as IOException.
+        boolean isFinal = Modifier.isFinal(method.getModifiers())
+                || KotlinDetector.isKotlinType(beanClass) && Modifier.isFinal(beanClass.getModifiers());
+        if (isFinal && !Modifier.isPrivate(method.getModifiers())) {
+            throw new InvalidTaskException(
+                    where + " is annotated with @HaTask, but the function or its class is final, which is Kotlin's"
+                            + " default. Calls cannot be intercepted.",
+                    "Apply the compiler plugin kotlin-spring (all-open) and annotate the class with @Component or"
+                            + " @Service, or declare the class and all its functions 'open'.");
+        }
+        Class<?> result = ResolvableType.forType(returnType(method)).toClass();
+        List<String> supertypes = ClassUtils.getAllInterfacesForClassAsSet(result).stream()
+                .map(Class::getName)
+                .toList();
+        if (supertypes.stream().anyMatch(STREAMS::contains)) {
+            throw new InvalidTaskException(
+                    where + " returns " + result.getName() + ", but a stream cannot be sent to another node.",
+                    "Return a List instead, for example with toList() in a suspend function.");
+        }
+        if (result.getName().equals("kotlinx.coroutines.Deferred")
+                || result.getName().equals("kotlinx.coroutines.Job")) {
+            throw new InvalidTaskException(
+                    where + " returns " + result.getName() + ", which cannot be sent to another node.",
+                    "Declare a suspend function that returns the value, and let the caller use async { … }.");
+        }
+        if (isSuspending(method)) {
+            requireLibrary(where, "kotlinx.coroutines.reactor.MonoKt", "kotlinx:kotlinx-coroutines-reactor");
+            requireLibrary(where, "kotlin.reflect.full.KClasses", "kotlin:kotlin-reflect");
+        }
+        if (offRole == OffRole.SKIP && skipsWithForbiddenNull(method, result)) {
+            throw new InvalidTaskException(
+                    where + " has offRole = SKIP, so a skipped call returns null, but its result type is not nullable.",
+                    "Make the result type nullable, return Unit, or use offRole = REJECT.");
+        }
+    }
+
+    private static void requireLibrary(String where, String className, String artifact) {
+        if (!ClassUtils.isPresent(className, KotlinFunctions.class.getClassLoader())) {
+            throw new InvalidTaskException(
+                    where + " is a suspend function, but a library that Spring needs to intercept such functions is"
+                            + " missing.",
+                    "Add the dependency org.jetbrains." + artifact + ". Spring Boot manages its version.");
+        }
+    }
+
+    private static boolean skipsWithForbiddenNull(Method method, Class<?> result) {
+        if (result == void.class) {
+            return false;
+        }
+        if (isSuspending(method)) {
+            return !Coroutines.returnsNullable(method);
+        }
+        return result != CompletableFuture.class
+                && result != Mono.class
+                && DefaultReturnValue.of(result) == null
+                && isAnnotatedNotNull(method);
+    }
+
+    /** Reads the class file, because the compiler's {@code @NotNull} is not visible to reflection. */
+    private static boolean isAnnotatedNotNull(Method method) {
+        AtomicBoolean found = new AtomicBoolean();
+        String wanted = method.getName() + org.springframework.asm.Type.getMethodDescriptor(method);
+        MethodVisitor annotations = new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public @Nullable AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
+                found.compareAndSet(false, descriptor.equals("Lorg/jetbrains/annotations/NotNull;"));
+                return null;
+            }
+        };
+        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public @Nullable MethodVisitor visitMethod(
+                    int access, String name, String descriptor, String signature, String[] exceptions) {
+                return wanted.equals(name + descriptor) ? annotations : null;
+            }
+        };
+        Class<?> owner = method.getDeclaringClass();
+        try (InputStream bytes = owner.getResourceAsStream(ClassUtils.getClassFileName(owner))) {
+            new ClassReader(bytes).accept(methods, ClassReader.SKIP_CODE);
+            return found.get();
+        } catch (IOException e) {
+            return false; // A native image has no class files.
+        }
+    }
+}
