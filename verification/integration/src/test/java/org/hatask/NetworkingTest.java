@@ -2,7 +2,10 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -94,6 +97,16 @@ class NetworkingTest {
                 Arguments.of(MANAGEMENT, HOST),
                 Arguments.of(forwarded("framework"), forwarded("native")),
                 Arguments.of(tls, tls));
+    }
+
+    @Proof
+    @Test
+    void nodesFindEachOtherOverIpv6() throws Exception {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "IPv6 is not available");
+
+        nodesFindEachOther(
+                new Setting("a host", "http://\\[::1]:\\d+", List.of("ha.node.host=::1")),
+                new Setting("an address", "http://\\[0:0:0:0:0:0:0:1]:\\d+", List.of("server.address=::1")));
     }
 
     private static Setting forwarded(String strategy) {

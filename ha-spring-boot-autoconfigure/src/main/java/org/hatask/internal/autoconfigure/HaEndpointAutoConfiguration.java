@@ -21,6 +21,7 @@ import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.Reachability;
 import org.hatask.internal.metrics.RunnableMeters;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
@@ -122,6 +123,7 @@ public class HaEndpointAutoConfiguration {
             Dispatcher dispatcher,
             TaskExecutor executor,
             LinkTransport transport,
+            Reachability reachability,
             NodeHealth health,
             RecentEvents events,
             ObjectProvider<ColdStandby> standby,
@@ -137,6 +139,7 @@ public class HaEndpointAutoConfiguration {
                 dispatcher,
                 executor,
                 transport,
+                reachability,
                 health,
                 events,
                 status(standby),

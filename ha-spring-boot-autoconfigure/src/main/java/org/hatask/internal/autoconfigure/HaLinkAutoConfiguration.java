@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Store;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.StuckTaskWatchdog;
@@ -16,6 +17,7 @@ import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.link.MemoryPort;
 import org.hatask.internal.link.NodeReport;
+import org.hatask.internal.link.Reachability;
 import org.hatask.internal.link.ReactiveLinkServer;
 import org.hatask.internal.link.TaskReceiver;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -82,6 +85,11 @@ public class HaLinkAutoConfiguration {
                 : new LinkTransport(cluster.value(), self, keys, codec, receiver, report, settings, tls.getObject());
     }
 
+    @Bean
+    Reachability haReachability(Store store, ClusterState state, LinkTransport transport) {
+        return new Reachability(store, state, transport);
+    }
+
     private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
         List<NodeReport.RunningTask> running = executor.running().stream()
                 .map(task -> new NodeReport.RunningTask(
@@ -105,7 +113,8 @@ public class HaLinkAutoConfiguration {
                 defaults.departedIdle(),
                 defaults.maxHandshakes(),
                 defaults.maxServed(),
-                defaults.flushTimeout());
+                defaults.flushTimeout(),
+                link.useProxy());
     }
 
     /** Connects nodes within one process, without a network port. */
@@ -131,14 +140,20 @@ public class HaLinkAutoConfiguration {
     @ConditionalOnClass(ServerContainer.class)
     static class ServletLinkConfiguration {
 
+        @Bean
+        LinkServletPath haLinkServletPath(ObjectProvider<ServletRegistrationBean<?>> servlets) {
+            return new LinkServletPath(servlets.orderedStream());
+        }
+
         /**
          * Runs before all other filters. A link authenticates itself, so the application's security rules need no
          * exception for links.
          */
         @Bean
-        FilterRegistrationBean<LinkServer> haLinkServer(LinkTransport transport, HaProperties properties) {
+        FilterRegistrationBean<LinkServer> haLinkServer(
+                LinkTransport transport, HaProperties properties, LinkServletPath path) {
             FilterRegistrationBean<LinkServer> registration = new FilterRegistrationBean<>(new LinkServer(transport));
-            registration.addUrlPatterns(LinkServer.PATH);
+            registration.addUrlPatterns(path.prefix() + LinkServer.PATH);
             registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
             registration.setAsyncSupported(true);
             registration.setEnabled(properties.link().enabled());
@@ -146,8 +161,8 @@ public class HaLinkAutoConfiguration {
         }
 
         @Bean
-        LinkServerAdapter haLinkServerAdapter(WebApplicationContext context) {
-            return new LinkServerAdapter.ServletAdapter(context);
+        LinkServerAdapter haLinkServerAdapter(WebApplicationContext context, LinkServletPath path) {
+            return new LinkServerAdapter.ServletAdapter(context, path.prefix());
         }
 
         @Bean

@@ -244,7 +244,8 @@ public record HaProperties(
                     isBlank(host) || isHost(String.valueOf(host)),
                     "ha.node.host",
                     host,
-                    "a host name of letters, digits, hyphens and dots, or an address, without a port (see ha.node.port)");
+                    "a host name of letters, digits, hyphens and dots, or an address, without a port (see ha.node.port). "
+                            + "Instead of a name with an underscore, use a network alias or the IP address");
             require(port == null || port >= 1 && port <= 65535, "ha.node.port", port, "between 1 and 65535");
             scheme = isBlank(scheme) ? null : String.valueOf(scheme).toLowerCase(Locale.ROOT);
             require(scheme == null || scheme.matches("https?"), "ha.node.scheme", scheme, "http or https");
@@ -646,6 +647,8 @@ public record HaProperties(
      * @param maxWaiting maximum total size of the calls and responses that this node buffers for one other node, if no
      *     third node needs buffer space. Beyond this size, the other node counts as busy. Defaults to a sixteenth of
      *     the heap, and at least one message
+     * @param useProxy whether outgoing links use the JVM's HTTP proxy, such as http.proxyHost. By default they connect
+     *     directly
      * @param ssl TLS settings of outgoing links
      */
     public record LinkProperties(
@@ -654,6 +657,7 @@ public record HaProperties(
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("16MB") DataSize maxMessageSize,
             @Nullable DataSize maxWaiting,
+            @DefaultValue("false") boolean useProxy,
             @DefaultValue LinkSsl ssl) {
 
         public LinkProperties {

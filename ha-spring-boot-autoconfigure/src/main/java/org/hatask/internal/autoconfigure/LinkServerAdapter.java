@@ -21,8 +21,12 @@ interface LinkServerAdapter {
     /** Returns the application's base path, which is empty for the root. */
     String path();
 
-    /** The adapter for servlet containers. */
-    record ServletAdapter(WebApplicationContext context) implements LinkServerAdapter {
+    /**
+     * The adapter for servlet containers.
+     *
+     * @param servletPath see {@link LinkServletPath#prefix}
+     */
+    record ServletAdapter(WebApplicationContext context, String servletPath) implements LinkServerAdapter {
 
         @Override
         public @Nullable String unsupportedReason(EmbeddedServer.RunningServer server) {
@@ -36,7 +40,7 @@ interface LinkServerAdapter {
 
         @Override
         public String path() {
-            return servletContext().getContextPath();
+            return servletContext().getContextPath() + servletPath;
         }
 
         private ServletContext servletContext() {

@@ -52,6 +52,10 @@ final class NodeProcess implements AutoCloseable {
                         "--server.port=0",
                         "--spring.application.name=servers",
                         "--spring.main.banner-mode=off",
+                        // Links must work below each kind of path. The console stays on the announced address.
+                        "--server.servlet.context-path=/desk",
+                        "--spring.mvc.servlet.path=/api",
+                        "--spring.webflux.base-path=/desk",
                         "--ha.node.id=" + kind.id(),
                         "--ha.security.key=" + KEY,
                         "--ha.console.enabled=true",

@@ -29,6 +29,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.Reachability;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class HaReporter {
     private final Dispatcher dispatcher;
     private final TaskExecutor executor;
     private final NodeHealth health;
+    private final Reachability reachability;
     private final MemberReporter members;
     private final StatisticsPoller poller;
     private final ConcernTimestamps concernTimestamps = new ConcernTimestamps();
@@ -68,6 +70,7 @@ public final class HaReporter {
             Dispatcher dispatcher,
             TaskExecutor executor,
             LinkTransport transport,
+            Reachability reachability,
             NodeHealth health,
             RecentEvents events,
             Supplier<@Nullable StandbyStatus> standby,
@@ -83,6 +86,7 @@ public final class HaReporter {
         this.dispatcher = dispatcher;
         this.executor = executor;
         this.health = health;
+        this.reachability = reachability;
         this.members = new MemberReporter(registry, transport, health);
         this.poller = new StatisticsPoller(transport::poll, System::nanoTime);
         this.events = events;
@@ -177,6 +181,7 @@ public final class HaReporter {
                 roles(TaskDefinition::isStored),
                 MissingLinks.findBlockedCalls(view, registry.get().all()),
                 durable.get(),
+                reachability.problems(),
                 supervisor.failure());
     }
 

@@ -19,6 +19,7 @@ import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskStoreOutage;
+import org.hatask.internal.link.LinkProblem;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.hatask.internal.text.OneLine;
@@ -50,6 +51,7 @@ final class StatusEvaluator {
      * @param storedRoles the roles of the application's durable and scheduled tasks
      * @param blockedCalls the direct calls that this node cannot make for lack of links
      * @param durable the status of durable tasks, or null if the application has none
+     * @param linkProblems the failed connections from and to this node
      * @param engineFailure the failure of this node's engine, or null
      */
     record StatusInput(
@@ -68,6 +70,7 @@ final class StatusEvaluator {
             Set<Role> storedRoles,
             MissingLinks.@Nullable BlockedCalls blockedCalls,
             @Nullable DurableStatus durable,
+            List<LinkProblem> linkProblems,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
     private StatusEvaluator(StatusInput input) {
@@ -103,6 +106,7 @@ final class StatusEvaluator {
                         node.at(),
                         "Restart the node. This concern expires after an hour"));
         checkFailures();
+        LinkConcerns.addTo(concerns, input.linkProblems());
         concerns.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity =
                 concerns.isEmpty() ? Severity.INFO : concerns.get(0).severity();
@@ -156,7 +160,7 @@ final class StatusEvaluator {
             return critical(
                     Runbook.NO_MASTER,
                     node.id(),
-                    "is master and cannot be reached",
+                    "is master and " + LinkConcerns.CANNOT_BE_REACHED,
                     node.health().since(),
                     noMasterAdvice());
         }
@@ -223,7 +227,8 @@ final class StatusEvaluator {
                 .map(node -> critical(
                         Runbook.GROUP_WITHOUT_MASTER,
                         node.id(),
-                        "is master of " + GroupReporter.formatGroups(node.leads()) + " and cannot be reached",
+                        "is master of " + GroupReporter.formatGroups(node.leads()) + " and "
+                                + LinkConcerns.CANNOT_BE_REACHED,
                         node.health().since(),
                         "Check that the node is running and that its address is correct"))
                 .forEach(problems::add);
@@ -253,7 +258,10 @@ final class StatusEvaluator {
                         null,
                         "No node accepts " + role + " tasks",
                         null,
-                        "Start or resume a node" + (role == Role.WORKER ? " other than the master" : ""));
+                        "Start or resume a node" + (role == Role.WORKER ? " other than the master" : "")
+                                + (input.linkProblems().isEmpty()
+                                        ? ""
+                                        : ", or fix the connection to an unreachable node"));
     }
 
     private void checkDurableTasks(DurableStatus durable) {

@@ -64,6 +64,7 @@ class StatusEvaluatorTest {
                         Set.of(),
                         null,
                         durable,
+                        List.of(),
                         null),
                 firstSeen);
     }

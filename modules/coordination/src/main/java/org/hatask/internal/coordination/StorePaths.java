@@ -66,6 +66,11 @@ public final class StorePaths {
         return root + "/refused";
     }
 
+    /** Returns the parent of the records of {@link LinkReports}. */
+    public String unreachable() {
+        return root + "/unreachable";
+    }
+
     public String history() {
         return root + "/history";
     }
@@ -105,6 +110,7 @@ public final class StorePaths {
                 assigned(),
                 gone(),
                 refused(),
+                unreachable(),
                 epoch(),
                 history(),
                 lease(),

@@ -19,8 +19,6 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.CrashWitnesses;
 import org.hatask.internal.link.LinkTransport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects that the process of another node has died, without waiting for its session in the coordination store to
@@ -38,8 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
-    private static final Logger log = LoggerFactory.getLogger(CrashTakeover.class);
-
     /** How many likely successors of the master each node watches. Two cover a cluster of three, and keep the links few in a large one. */
     private static final int SUCCESSORS = 2;
 
@@ -55,9 +51,6 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     /** The incarnations of the watched nodes that this node has reached. */
     private final Set<String> reachedIncarnations = new HashSet<>();
-
-    /** The incarnations for which no further warning about a wrong address is logged. */
-    private final Set<String> warnedIncarnations = new HashSet<>();
 
     /** The last known master of the cluster. The member record of a master may be removed before the master record. */
     private @Nullable Node lastKnownMaster;
@@ -115,7 +108,6 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .toList();
         Set<String> incarnations = targets.stream().map(Node::incarnation).collect(Collectors.toSet());
         reachedIncarnations.retainAll(incarnations);
-        warnedIncarnations.retainAll(incarnations);
         targets.stream().filter(hasOutgoingLink).forEach(target -> reachedIncarnations.add(target.incarnation()));
         links.watch(targets, this);
     }
@@ -168,7 +160,6 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     @Override
     public void onConnectionRefused(Node target) {
-        boolean wasReached;
         synchronized (this) {
             if (reachedIncarnations.contains(target.incarnation())
                     && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
@@ -180,26 +171,18 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 reachedIncarnations.remove(target.incarnation());
                 return;
             }
-            wasReached = reachedIncarnations.contains(target.incarnation());
-            if (!wasReached && !warnedIncarnations.add(target.incarnation())) {
+            if (!reachedIncarnations.contains(target.incarnation())) {
                 return;
             }
         }
         ClusterView view = cluster.view();
         Master currentMaster = view.master();
-        if (!wasReached) {
-            log.warn(
-                    "Master {} refuses connections at its advertised address {} and was never reached there. Calls from this "
-                            + "node to the master fail. If the address is wrong for this machine, set ha.node.host on the master",
-                    target.id(),
-                    target.uri());
-        } else if (currentMaster != null && currentMaster.is(target)) {
+        if (currentMaster != null && currentMaster.is(target)) {
             election.reportMasterDead(currentMaster);
         } else if (currentMaster != null && currentMaster.is(view.self())) {
             synchronized (this) {
                 // Avoid deposing the target repeatedly if it is alive.
                 reachedIncarnations.remove(target.incarnation());
-                warnedIncarnations.add(target.incarnation()); // The address was correct, so do not warn.
             }
             onGroupMasterDied.accept(target);
         }

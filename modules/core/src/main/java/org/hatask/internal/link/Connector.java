@@ -3,6 +3,7 @@ package org.hatask.internal.link;
 import java.net.ConnectException;
 import java.net.URI;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the connections to other nodes on which links are then established: {@link LinkClient} over the network, and
@@ -33,6 +34,11 @@ interface Connector {
      * @throws ConnectException if no process listens at the address
      */
     void probe(URI uri) throws ConnectException;
+
+    /** Returns the host and port of the proxy through which this connector reaches the address, or null. May block. */
+    default @Nullable String proxyFor(URI uri) {
+        return null;
+    }
 
     /** Stops accepting connections, if this connector also accepts them. */
     default void close() {}

@@ -9,11 +9,13 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.net.http.HttpTimeoutException;
 import java.net.http.WebSocketHandshakeException;
+import java.nio.channels.UnresolvedAddressException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.hatask.internal.cluster.Node;
@@ -26,10 +28,11 @@ import org.springframework.core.NestedExceptionUtils;
  * not authenticated, so the description contains nothing from the response except the HTTP status.
  *
  * @param reason the cause and, if there is one, the remedy; completes the sentence "no connection to node X: ..."
+ * @param cause selects the remedy if the error lasts
  * @param failure the kind of failure, which determines the delay before the next dial
  * @param expected whether the error is normal after a crash or a network outage, and so needs no warning
  */
-record DialError(String reason, DialFailure failure, boolean expected) {
+record DialError(String reason, DialCause cause, DialFailure failure, boolean expected) {
 
     private static final String INVALID_RESPONSE = "the server's response is not a valid HA Task handshake";
 
@@ -38,25 +41,33 @@ record DialError(String reason, DialFailure failure, boolean expected) {
 
     static DialError of(Throwable error, Node target) {
         if (isRefused(error)) {
-            return new DialError("connection refused", DialFailure.REFUSED, true);
+            return new DialError("connection refused", DialCause.REFUSED, DialFailure.REFUSED, true);
+        }
+        if (find(error, UnknownHostException.class) != null || find(error, UnresolvedAddressException.class) != null) {
+            return new DialError("unknown host", DialCause.UNKNOWN_HOST, DialFailure.OTHER, true);
         }
         SSLException tlsError = find(error, SSLException.class);
         if (tlsError != null) {
             boolean connectionBroke =
                     find(error, EOFException.class) != null || find(error, SocketException.class) != null;
+            // The JDK reports a response without TLS only by its message.
+            boolean plain =
+                    String.valueOf(tlsError.getMessage()).matches("(?s).*(plaintext|[Uu]nrecognized (SSL|record)).*");
             return new DialError(
                     tlsReason(error, tlsError, target),
+                    plain ? DialCause.NO_TLS : connectionBroke ? DialCause.CLOSED : DialCause.TLS,
                     connectionBroke ? DialFailure.BROKEN : DialFailure.OTHER,
                     false);
         }
         if (find(error, TimeoutException.class) != null || find(error, HttpTimeoutException.class) != null) {
-            return new DialError("the connection attempt timed out", DialFailure.OTHER, true);
+            return new DialError("the connection attempt timed out", DialCause.NO_RESPONSE, DialFailure.OTHER, true);
         }
         if (find(error, EOFException.class) != null) {
-            return new DialError("the peer closed the connection without a response", DialFailure.BROKEN, true);
+            return new DialError(
+                    "the peer closed the connection without a response", DialCause.CLOSED, DialFailure.BROKEN, true);
         }
         if (find(error, ProtocolException.class) != null) {
-            return new DialError(INVALID_RESPONSE, DialFailure.NO_HTTP, false);
+            return new DialError(INVALID_RESPONSE, DialCause.CLOSED, DialFailure.NO_HTTP, false);
         }
         WebSocketHandshakeException rejected = find(error, WebSocketHandshakeException.class);
         if (rejected != null) {
@@ -64,8 +75,22 @@ record DialError(String reason, DialFailure failure, boolean expected) {
         }
         boolean isIoError = find(error, IOException.class) != null;
         Throwable root = NestedExceptionUtils.getMostSpecificCause(error);
-        DialFailure failure = isIoError && !isNeverAccepted(error) ? DialFailure.BROKEN : DialFailure.OTHER;
-        return new DialError(String.valueOf(root.getMessage()), failure, isIoError);
+        String message = Objects.requireNonNullElse(root.getMessage(), "the connection failed");
+        if (isNeverAccepted(error)) {
+            return new DialError(message, DialCause.NO_RESPONSE, DialFailure.OTHER, true);
+        }
+        return isIoError
+                ? new DialError(message, DialCause.CLOSED, DialFailure.BROKEN, true)
+                : new DialError(message, DialCause.OTHER, DialFailure.OTHER, false);
+    }
+
+    /** Returns this error for a dial through the JVM's proxy. A refusal then proves nothing about the peer's process. */
+    DialError through(String proxy) {
+        return new DialError(
+                reason + " (through the proxy " + proxy + ")",
+                cause.occursAtCorrectAddress() || cause == DialCause.LOGIN ? DialCause.JVM_PROXY : cause,
+                failure == DialFailure.REFUSED ? DialFailure.OTHER : failure,
+                expected);
     }
 
     /** Describes an HTTP response that did not open a link. */
@@ -74,10 +99,22 @@ record DialError(String reason, DialFailure failure, boolean expected) {
                 switch (status) {
                     case UPGRADED -> INVALID_RESPONSE;
                     case 403 -> "the peer refused the handshake (HTTP status 403); see the peer's log for the reason";
-                    case 503 -> "the peer is not ready (HTTP status 503)";
+                    case 503 -> "the peer is not ready, or a proxy cannot reach the peer (HTTP status 503)";
                     default -> "the server responded with HTTP status " + status;
                 };
-        return new DialError(reason, DialFailure.OTHER, false);
+        DialCause cause =
+                switch (status) {
+                    case 301, 302, 307, 308, 400 -> DialCause.NEEDS_TLS;
+                    case 401, 407 -> DialCause.LOGIN;
+                    case 403 -> DialCause.FORBIDDEN;
+                    case 426 -> DialCause.NO_UPGRADE;
+                    case 429, 500 -> DialCause.OTHER;
+                    case 502, 503, 504 -> DialCause.GATEWAY;
+                    default -> DialCause.OTHER_SERVER;
+                };
+        // A proxy sends these statuses for a dead process, but also when the proxy itself is overloaded. They are
+        // therefore expected after a crash, and still do not count as a refusal (ADR 6).
+        return new DialError(reason, cause, DialFailure.OTHER, cause == DialCause.GATEWAY);
     }
 
     private static String tlsReason(Throwable error, SSLException tlsError, Node target) {
@@ -118,11 +155,9 @@ record DialError(String reason, DialFailure failure, boolean expected) {
                 && String.valueOf(connect.getMessage()).toLowerCase(Locale.ROOT).contains("refused");
     }
 
-    /** Returns whether no TCP connection was made. A machine that is down or has no DNS entry is not worth a quick retry. */
+    /** Returns whether no TCP connection was made. A machine that is down is not worth a quick retry. */
     private static boolean isNeverAccepted(Throwable error) {
-        return find(error, ConnectException.class) != null
-                || find(error, NoRouteToHostException.class) != null
-                || find(error, UnknownHostException.class) != null;
+        return find(error, ConnectException.class) != null || find(error, NoRouteToHostException.class) != null;
     }
 
     private static <T extends Throwable> @Nullable T find(Throwable error, Class<T> type) {

@@ -89,10 +89,26 @@ final class Handshake {
     record Agreement(PeerId peer, byte version, CipherState send, CipherState receive) {}
 
     /** Signals a failed handshake. The message is for the local log and contains no input from the peer. */
-    static final class FailedException extends Exception {
+    static class FailedException extends Exception {
 
         FailedException(String message) {
             super(message);
+        }
+    }
+
+    /** Signals a greeting that is addressed to this node but was made with another key. */
+    static final class WrongKeyException extends FailedException {
+
+        private final transient PeerId sender;
+
+        WrongKeyException(PeerId sender) {
+            super("the peer does not have this cluster's key; check ha.security.key on both nodes");
+            this.sender = sender;
+        }
+
+        /** Returns the sender that the greeting names, which is not authenticated. */
+        PeerId sender() {
+            return sender;
         }
     }
 
@@ -211,7 +227,7 @@ final class Handshake {
             } catch (MalformedFrameException | BufferUnderflowException e) {
                 throw new FailedException("the peer sent a malformed greeting");
             }
-            HandshakeState noise = readWithAnyKey(firstMessage, concat(LABEL, prologue), keys);
+            HandshakeState noise = readWithAnyKey(firstMessage, concat(LABEL, prologue), keys, sender);
             // Frames stay unencrypted only if TLS terminates in this process and this node advertises an https address.
             return new Acceptor(
                     noise,
@@ -229,22 +245,22 @@ final class Handshake {
             }
             if (sender.equals(PeerId.of(self))) {
                 throw new FailedException("this node connected to itself when it dialled " + self.uri()
-                        + " to reach another node. Both nodes advertise addresses that lead to this node. Set ha.node.host on the "
-                        + "other node to a unique address");
+                        + " to reach another node. Both nodes advertise addresses that lead to this node. Set ha.node.host and "
+                        + "ha.node.port on each node to an address that leads only to that node");
             }
             if (!target.equals(PeerId.of(self))) {
                 throw new FailedException("the peer expected another node or incarnation at this address");
             }
             if (!address.equals(self.uri().toString())) {
                 throw new FailedException("the peer dialled an address other than " + self.uri()
-                        + ", and the connection was forwarded to this node. If you use a proxy, set ha.node.host to the proxy's "
-                        + "address. Otherwise this node's member record in the coordination store was tampered with");
+                        + ", and the connection was forwarded to this node. Check whether this node's member record in "
+                        + "the coordination store was tampered with");
             }
         }
 
         /** Tries each key in turn. There are only a few keys, so the greeting does not need a key id. */
-        private static HandshakeState readWithAnyKey(byte[] firstMessage, byte[] prologue, List<byte[]> keys)
-                throws FailedException {
+        private static HandshakeState readWithAnyKey(
+                byte[] firstMessage, byte[] prologue, List<byte[]> keys, PeerId sender) throws FailedException {
             for (byte[] key : keys) {
                 HandshakeState noise = new HandshakeState(prologue, psk(key));
                 try {
@@ -254,7 +270,7 @@ final class Handshake {
                     // Try the next key.
                 }
             }
-            throw new FailedException("the peer does not have this cluster's key; check ha.security.key on both nodes");
+            throw new WrongKeyException(sender);
         }
 
         /** Returns the unique id of the greeting, which is the dialler's ephemeral public key. */

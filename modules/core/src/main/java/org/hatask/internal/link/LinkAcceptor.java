@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.DaemonThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,9 @@ final class LinkAcceptor {
     private final ExecutorService closers = DaemonThreads.newElasticPool(4, "ha-link-close-");
     private final LogThrottle<String> addressThrottle = new LogThrottle<>(Duration.ofSeconds(1));
     private final LogThrottle<String> reasonThrottle = new LogThrottle<>(Duration.ofMinutes(10));
+    /** The senders of recent greetings with a wrong key. A node repeats such a dial at least every five seconds. */
+    private final LogThrottle<Handshake.PeerId> wrongKeys = new LogThrottle<>(Duration.ofSeconds(20));
+
     private volatile boolean stopped;
 
     LinkAcceptor(Handshake.LocalIdentity identity, LinkSettings settings, LinkRegistry registry) {
@@ -68,6 +72,9 @@ final class LinkAcceptor {
         try {
             handshake = identity.accept(greeting, secured);
         } catch (Handshake.FailedException e) {
+            if (e instanceof Handshake.WrongKeyException wrongKey) {
+                wrongKeys.record(wrongKey.sender(), "", System.nanoTime());
+            }
             warn(client, String.valueOf(e.getMessage()));
             throw UpgradeRefusedException.unauthenticated();
         }
@@ -87,6 +94,11 @@ final class LinkAcceptor {
             throw UpgradeRefusedException.stopping();
         }
         return endpoint;
+    }
+
+    /** Returns whether a recent greeting in the name of this node was refused because of its key. */
+    boolean hasRefusedKeyOf(Node node) {
+        return wrongKeys.isRecent(Handshake.PeerId.of(node), "", System.nanoTime());
     }
 
     private void warn(ClientAddress client, String reason) {

@@ -41,6 +41,7 @@ final class LinkClient implements Connector {
     private static final int MAX_CLIENTS = 4;
 
     private final Duration connectTimeout;
+    private final boolean useProxy;
     private final ClientPool plainClients = new ClientPool(emptyTrustStore());
     private ClientPool tlsClients = new ClientPool(ClientTls.platformDefault());
     /** How often the heap had been exhausted when the pools were last checked. */
@@ -58,8 +59,9 @@ final class LinkClient implements Connector {
         }
     }
 
-    LinkClient(Duration connectTimeout) {
-        this.connectTimeout = connectTimeout;
+    LinkClient(LinkSettings settings) {
+        this.connectTimeout = settings.connectTimeout();
+        this.useProxy = settings.useProxy();
     }
 
     /**
@@ -118,13 +120,29 @@ final class LinkClient implements Connector {
         tlsClients.clients.remove(client);
     }
 
+    /** Selects the proxy as the JDK's client does: by the HTTP address, and only if the first proxy is an HTTP proxy. */
+    @Override
+    public @Nullable String proxyFor(URI uri) {
+        List<Proxy> proxies = proxySelector().select(URI.create(uri.toString().replaceFirst("^ws", "http")));
+        return !proxies.isEmpty()
+                        && proxies.get(0).type() == Proxy.Type.HTTP
+                        && proxies.get(0).address() instanceof InetSocketAddress address
+                ? address.getHostString() + ":" + address.getPort()
+                : null;
+    }
+
+    private ProxySelector proxySelector() {
+        ProxySelector selector = useProxy ? ProxySelector.getDefault() : null;
+        return selector == null ? HttpClient.Builder.NO_PROXY : selector;
+    }
+
     /**
-     * Connects with a plain socket, unless a proxy is configured. The JDK's client needs several milliseconds to report a failure, and
+     * Connects with a plain socket, unless a proxy is used. The JDK's client needs several milliseconds to report a failure, and
      * hides whether the connection was refused. Only a refusal distinguishes a dead process from an unreachable machine.
      */
     @Override
     public void probe(URI uri) throws ConnectException {
-        if (!ProxySelector.getDefault().select(uri).equals(List.of(Proxy.NO_PROXY))) {
+        if (proxyFor(uri) != null) {
             return;
         }
         int port = uri.getPort() >= 0 ? uri.getPort() : "wss".equals(uri.getScheme()) ? 443 : 80;
@@ -164,6 +182,7 @@ final class LinkClient implements Connector {
     private HttpClient create(ClientTls tls) {
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
+                .proxy(proxySelector())
                 .followRedirects(HttpClient.Redirect.NEVER)
                 .connectTimeout(connectTimeout)
                 .executor(Runnable::run);

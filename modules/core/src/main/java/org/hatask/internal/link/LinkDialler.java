@@ -110,7 +110,8 @@ final class LinkDialler {
         Dial dial = new Dial(target, peer);
         FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
         Runnable timeout = () -> {
-            dial.fail("no response within " + Durations.format(Duration.ofMillis(timeoutMillis)), DialFailure.OTHER);
+            dial.fail(
+                    "no response within " + Durations.format(Duration.ofMillis(timeoutMillis)), DialCause.NO_RESPONSE);
             // A server that sends its response slowly could otherwise hold the thread indefinitely.
             connecting.cancel(true);
         };
@@ -118,7 +119,7 @@ final class LinkDialler {
             timer.schedule(timeout, timeoutMillis, TimeUnit.MILLISECONDS);
             threads.execute(connecting);
         } catch (RejectedExecutionException e) {
-            dial.fail(LinkRegistry.STOPPING, DialFailure.OTHER);
+            dial.fail(LinkRegistry.STOPPING, DialCause.OTHER);
         }
     }
 
@@ -172,6 +173,9 @@ final class LinkDialler {
         /** Created on the dial thread, because generating a key pair would delay the caller. */
         private volatile Handshake.@Nullable Dialler handshake;
 
+        /** The proxy that this dial uses, or null. */
+        private volatile @Nullable String proxy;
+
         Dial(Node target, PeerLinks peer) {
             this.target = target;
             this.peer = peer;
@@ -180,26 +184,24 @@ final class LinkDialler {
         void connect() {
             try {
                 URI uri = linkUri(target.uri());
+                proxy = connector.proxyFor(uri);
                 if (peer.wasConnected()) {
                     // The peer may have died. Callers are waiting, and a plain socket detects that fastest.
                     connector.probe(uri);
                 }
                 ClientTls clientTls = tls.get();
                 if (clientTls.required() && !"https".equals(target.uri().getScheme())) {
-                    onHandshakeFailed(
+                    String reason =
                             "the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS; configure "
-                                    + "server.ssl on the peer");
+                                    + "server.ssl on the peer";
+                    fail(new DialError(reason, DialCause.TLS, DialFailure.OTHER, false));
                 } else if (!finished.get()) {
                     Handshake.Dialler started = identity.dial(target);
                     handshake = started;
                     connector.connect(uri, clientTls, started.greeting(), this);
                 }
             } catch (Exception e) {
-                DialError problem = DialError.of(e, target);
-                if (!problem.expected()) {
-                    warn(problem.reason());
-                }
-                fail(problem.reason(), problem.failure());
+                fail(DialError.of(e, target));
             } catch (Error e) {
                 // The FutureTask would hide the error. The timeout finishes the dial.
                 GuardedScheduler.logFailure(e);
@@ -226,30 +228,37 @@ final class LinkDialler {
 
         @Override
         void onHandshakeFailed(String reason) {
-            warn(reason);
-            fail(reason, DialFailure.OTHER);
+            fail(new DialError(reason, DialCause.OTHER, DialFailure.OTHER, false));
         }
 
         private void warn(String reason) {
-            if (!finished.get()
-                    && !peer.isLeaving()
-                    && warningThrottle.allows(PeerId.of(target), reason, System.nanoTime())) {
+            if (!peer.isLeaving() && warningThrottle.allows(PeerId.of(target), reason, System.nanoTime())) {
                 log.warn("Cannot open a link to {}: {}. This node tries again when it needs the link", target, reason);
             }
         }
 
-        void fail(String reason, DialFailure failure) {
+        void fail(String reason, DialCause cause) {
+            fail(new DialError(reason, cause, DialFailure.OTHER, true));
+        }
+
+        private void fail(DialError directError) {
             if (!finished.compareAndSet(false, true)) {
                 return;
             }
+            String usedProxy = proxy;
+            DialError error = usedProxy == null ? directError : directError.through(usedProxy);
+            String reason = error.reason();
+            if (!error.expected()) {
+                warn(reason);
+            }
             abandon(CloseCode.GOING_AWAY);
             log.debug("Cannot open a link to {}: {}", target, reason);
-            boolean refused = failure == DialFailure.REFUSED;
+            boolean refused = error.failure() == DialFailure.REFUSED;
             if (refused) {
                 // Notify first, so that a dead master is reported before its callers retry.
                 notifyWatcher(target, PeerWatcher::onConnectionRefused);
             }
-            List<PendingCall> waitingCalls = peer.dialFailed(reason, failure, System.nanoTime());
+            List<PendingCall> waitingCalls = peer.dialFailed(error, System.nanoTime());
             scheduleRedial(PeerId.of(target), peer.remainingBackoff(System.nanoTime()));
             // The peer may be able to reach this node although this node cannot reach the peer.
             Link acceptedLink = peer.firstOpen();

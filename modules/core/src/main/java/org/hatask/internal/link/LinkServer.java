@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LinkServer implements Filter {
 
-    /** The path at which links are accepted, relative to the context path. */
+    /** The path at which links are accepted, relative to the address that the node announces. */
     public static final String PATH = "/ha/link";
 
     static final String SUBPROTOCOL = "ha.v1";

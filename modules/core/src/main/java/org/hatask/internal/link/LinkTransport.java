@@ -20,6 +20,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.Handshake.LocalIdentity;
 import org.hatask.internal.link.Handshake.PeerId;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +86,7 @@ public final class LinkTransport implements TaskTransport {
             Supplier<NodeReport> report,
             LinkSettings settings,
             Supplier<ClientTls> tls) {
-        this(cluster, self, keys, codec, receiver, report, settings, tls, new LinkClient(settings.connectTimeout()));
+        this(cluster, self, keys, codec, receiver, report, settings, tls, new LinkClient(settings));
     }
 
     /**
@@ -202,6 +203,18 @@ public final class LinkTransport implements TaskTransport {
      */
     public void setMembers(Collection<Node> members) {
         monitor.setMembers(members);
+    }
+
+    /** Returns why the last dial to the node failed, or null if no dial has failed since the last success. */
+    @Nullable
+    FailedDial failedDial(Node target) {
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
+        return peer == null ? null : peer.failedDial(target.incarnation());
+    }
+
+    /** Dials the node unless an outgoing link exists or the backoff has not passed. Does not block. */
+    void redial(Node target) {
+        dialler.ensureLink(target, false);
     }
 
     /** Returns a snapshot of all links. */

@@ -22,16 +22,26 @@ final class LogThrottle<K> {
 
     /** Returns whether to log the message, which then counts as logged. A message that differs from the last one always passes. */
     synchronized boolean allows(K key, String message, long nowNanos) {
-        Logged last = lastMessages.get(key);
-        if (last != null && last.message().equals(message) && nowNanos - last.nanos() < intervalNanos) {
+        if (isRecent(key, message, nowNanos)) {
             return false;
         }
+        record(key, message, nowNanos);
+        return true;
+    }
+
+    /** Returns whether the message is the last one of the key, and was recorded within the interval. */
+    synchronized boolean isRecent(K key, String message, long nowNanos) {
+        Logged last = lastMessages.get(key);
+        return last != null && last.message().equals(message) && nowNanos - last.nanos() < intervalNanos;
+    }
+
+    /** Records the message, and restarts the interval of the key. */
+    synchronized void record(K key, String message, long nowNanos) {
         lastMessages.remove(key);
         lastMessages.put(key, new Logged(message, nowNanos));
         if (lastMessages.size() > MAX_KEYS) {
             lastMessages.remove(lastMessages.keySet().iterator().next());
         }
-        return true;
     }
 
     synchronized void reset(K key) {

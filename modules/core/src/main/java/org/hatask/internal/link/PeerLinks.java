@@ -23,6 +23,8 @@ final class PeerLinks {
     private volatile @Nullable Link preferredLink;
     private @Nullable CompletableFuture<byte[]> awaitedStatistics;
     private boolean connectedBefore;
+    private boolean dialledBefore;
+    private @Nullable DialError lastDialError;
     private boolean dialling;
     private int consecutiveFailures;
     private long backoffEndNanos;
@@ -118,6 +120,8 @@ final class PeerLinks {
             // The waiting calls keep waiting for this node's own dial.
             return List.of();
         }
+        dialledBefore = true;
+        lastDialError = null;
         consecutiveFailures = 0;
         unreachableReason = null;
         connectionRefused = false;
@@ -152,11 +156,19 @@ final class PeerLinks {
     }
 
     /** Records a failed dial and returns the calls that were waiting for the dial. */
-    synchronized List<PendingCall> dialFailed(String reason, DialFailure failure, long now) {
+    synchronized List<PendingCall> dialFailed(DialError error, long now) {
         dialling = false;
-        connectionRefused = failure == DialFailure.REFUSED;
-        backOff(reason, failure, now);
+        lastDialError = error;
+        connectionRefused = error.failure() == DialFailure.REFUSED;
+        backOff(error.reason(), error.failure(), now);
         return removeWaiting();
+    }
+
+    /** Returns the failure of the last dial, or null if that dial succeeded or the peer is stopping. */
+    synchronized @Nullable FailedDial failedDial(String incarnation) {
+        return lastDialError == null || peerLeaving
+                ? null
+                : new FailedDial(incarnation, lastDialError.cause(), dialledBefore, lastDialError.reason());
     }
 
     /** Returns the time until the next dial is allowed. */

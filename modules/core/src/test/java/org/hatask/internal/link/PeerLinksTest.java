@@ -14,7 +14,7 @@ class PeerLinksTest {
 
     private Duration pauseAfter(DialFailure failure) {
         assertThat(peer.tryStartDial(false, now)).as("a dial is worth making").isTrue();
-        peer.dialFailed("of the test", failure, now);
+        peer.dialFailed(new DialError("of the test", DialCause.OTHER, failure, true), now);
         Duration pause = peer.remainingBackoff(now);
         assertThat(peer.tryStartDial(false, now + pause.toNanos() - 1))
                 .as("before")

@@ -94,7 +94,8 @@ final class TestNode implements AutoCloseable {
                 usual.departedIdle(),
                 maxHandshakes,
                 usual.maxServed(),
-                flushTimeout);
+                flushTimeout,
+                false);
     }
 
     static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
@@ -118,7 +119,8 @@ final class TestNode implements AutoCloseable {
                 Duration.ofMillis(300),
                 maxHandshakes,
                 100,
-                Duration.ofSeconds(1));
+                Duration.ofSeconds(1),
+                false);
     }
 
     static Node node(String id, int port) {

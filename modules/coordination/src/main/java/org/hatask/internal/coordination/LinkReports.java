@@ -1,0 +1,55 @@
+package org.hatask.internal.coordination;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges reports about failed connections through the coordination store, because the affected nodes have no other
+ * channel. A report is the ephemeral record {@code /unreachable/<incarnation of the author>} with lines of text, and
+ * exists only while its author has something to report. The coordination thread (the {@link Loop}) owns the state, and
+ * calls the methods once this node has joined.
+ */
+public final class LinkReports {
+
+    /** The number of bytes that are read from a report. */
+    private static final int MAX_BYTES = 16 * 1024;
+
+    private final Store store;
+    private final RecordCache cache;
+    private @Nullable EphemeralRecord ownRecord;
+    private List<String> ownLines = List.of();
+
+    public LinkReports(Store store) {
+        this.store = store;
+        this.cache = new RecordCache(store, store.paths().unreachable(), true, () -> {});
+    }
+
+    /** Replaces this node's report. Call it periodically, because a call also repeats a write that has failed. */
+    public void publish(Node self, List<String> lines) {
+        if (ownRecord == null) {
+            ownRecord = new EphemeralRecord(store, path(self));
+        }
+        boolean settled = lines.isEmpty() ? ownRecord.isAbsent() : ownRecord.exists();
+        if (!settled || !lines.equals(ownLines)) {
+            ownLines = List.copyOf(lines);
+            ownRecord.setDesired(
+                    lines.isEmpty() ? null : String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Returns the lines of a node's report, which are untrusted input. */
+    public List<String> of(Node author) {
+        cache.start();
+        return cache.get(path(author))
+                .map(StoreRecord::value)
+                .map(bytes -> new String(bytes, 0, Math.min(bytes.length, MAX_BYTES), StandardCharsets.UTF_8))
+                .map(text -> text.lines().toList())
+                .orElse(List.of());
+    }
+
+    private String path(Node author) {
+        return store.paths().unreachable() + "/" + author.incarnation();
+    }
+}

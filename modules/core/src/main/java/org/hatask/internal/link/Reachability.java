@@ -1,0 +1,198 @@
+package org.hatask.internal.link;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.coordination.LinkReports;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.link.LinkProblem.Certainty;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Diagnoses why this node cannot open a link to another node, or another node to this node, for the status and the log.
+ *
+ * <p>At first, a wrong address looks like a crash. But a crashed node loses its membership after the session timeout. A
+ * failure that lasts longer is therefore logged, and published in the coordination store. The unreachable node reads the
+ * report there, which works without any link.
+ *
+ * <p>The coordination thread checks once a second and owns the state. Other threads read an immutable result.
+ */
+public final class Reachability {
+
+    private static final Logger log = LoggerFactory.getLogger(Reachability.class);
+    private static final Duration PERIOD = Duration.ofSeconds(1);
+
+    /** Limits the size of a report. Each node reports its successors in a ring, so that every node is covered. */
+    private static final int MAX_PUBLISHED = 4;
+
+    /** Starts a line of the report that names an incarnation whose key this node has refused. */
+    private static final String REFUSED_KEY = "refused-key ";
+
+    private final Store store;
+    private final ClusterState cluster;
+    private final LinkTransport transport;
+    private final LinkReports reports;
+    private final LogThrottle<String> warnings = new LogThrottle<>(Duration.ofMinutes(10));
+
+    /** Since when the dials to each incarnation have failed while the store was reachable, in nanoseconds. */
+    private final Map<String, Long> failingSince = new HashMap<>();
+
+    private volatile List<LinkProblem> problems = List.of();
+
+    /** Starts the checks, which stop with the coordination thread. */
+    public Reachability(Store store, ClusterState cluster, LinkTransport transport) {
+        this.store = store;
+        this.cluster = cluster;
+        this.transport = transport;
+        this.reports = new LinkReports(store);
+        store.loop().schedule(PERIOD, this::check);
+    }
+
+    /** Returns the current problems, at most one for each unreachable node. Thread-safe. */
+    public List<LinkProblem> problems() {
+        return problems;
+    }
+
+    private void check() {
+        store.loop().schedule(PERIOD, this::check);
+        ClusterView view = cluster.view();
+        StoreSession session = store.session();
+        if (session == null || !view.isJoined()) {
+            // Without the store, a dead node stays in the list of members.
+            failingSince.clear();
+            problems = List.of();
+            return;
+        }
+        // The store checks for expired sessions only periodically, so allow half a timeout more.
+        long expiryNanos = session.timeout().toNanos() * 3 / 2;
+        long now = store.loop().nanoTime();
+        Node self = view.self();
+        List<Node> others = othersInRingOrder(view);
+        List<LinkProblem> found = new ArrayList<>();
+        List<String> lasting = new ArrayList<>();
+        Map<String, Long> earlier = Map.copyOf(failingSince);
+        failingSince.clear();
+        for (Node target : others) {
+            FailedDial failure = transport.failedDial(target);
+            if (failure != null) {
+                long since = earlier.getOrDefault(target.incarnation(), now);
+                failingSince.put(target.incarnation(), since);
+                boolean alive = now - since >= expiryNanos;
+                failure = withKeyCheck(failure, target, self);
+                found.add(describe(failure, self, target, alive, view));
+                if (alive) {
+                    lasting.add(failure.format());
+                }
+                // Only another dial shows that the problem is solved.
+                transport.redial(target);
+            }
+        }
+        publish(lasting, others);
+        others.stream()
+                .flatMap(dialler -> reports.of(dialler).stream()
+                        .flatMap(line -> FailedDial.parse(line).stream())
+                        .filter(failure -> failure.target().equals(self.incarnation()))
+                        .map(failure -> describe(failure, dialler, self, true, view)))
+                .findFirst()
+                .ifPresent(found::add);
+        logChanges(found, view);
+        problems = List.copyOf(found);
+    }
+
+    private static List<Node> othersInRingOrder(ClusterView view) {
+        String self = view.self().incarnation();
+        return view.members().stream()
+                .filter(node -> !node.isSameProcessAs(view.self()) && node.state() != NodeState.DRAINING)
+                .sorted(Comparator.comparing((Node node) -> node.incarnation().compareTo(self) < 0)
+                        .thenComparing(Node::incarnation))
+                .toList();
+    }
+
+    private void publish(List<String> failures, List<Node> others) {
+        List<String> lines = new ArrayList<>(failures.subList(0, Math.min(failures.size(), MAX_PUBLISHED)));
+        others.stream()
+                .filter(transport.acceptor()::hasRefusedKeyOf)
+                .forEach(dialler -> lines.add(REFUSED_KEY + dialler.incarnation()));
+        reports.publish(cluster.view().self(), lines);
+    }
+
+    /** Every invalid greeting gets the same HTTP status, so only the target's report shows that the key was the reason. */
+    private FailedDial withKeyCheck(FailedDial failure, Node target, Node self) {
+        return failure.cause() == DialCause.FORBIDDEN && reports.of(target).contains(REFUSED_KEY + self.incarnation())
+                ? new FailedDial(
+                        failure.target(),
+                        DialCause.WRONG_KEY,
+                        failure.reachedBefore(),
+                        "the nodes have different cluster keys (HTTP status 403)")
+                : failure;
+    }
+
+    private LinkProblem describe(FailedDial failure, Node dialler, Node target, boolean alive, ClusterView view) {
+        String remedy = remedy(failure, dialler, target, view);
+        if (!failure.reachedBefore()
+                && failure.cause() != DialCause.WRONG_KEY
+                && transport.links().isEmpty()) {
+            remedy += ". No link of this node works in either direction. If the platform allows no traffic between"
+                    + " instances, set ha.link.enabled=false on all nodes";
+        }
+        return new LinkProblem(
+                target.id(),
+                "from " + dialler.id() + " at " + target.uri() + ": " + failure.error(),
+                remedy,
+                alive
+                        ? Certainty.ALIVE
+                        : failure.reachedBefore() ? Certainty.PROBABLY_FAILED : Certainty.PROBABLY_ALIVE);
+    }
+
+    private static String remedy(FailedDial failure, Node dialler, Node target, ClusterView view) {
+        if (failure.reachedBefore() && failure.cause().occursAtCorrectAddress()) {
+            return "This address worked before. Check the network, firewalls and proxies between the nodes, and that the"
+                    + " web server of " + target.id() + " responds";
+        }
+        String sharing = view.members().stream()
+                .filter(node -> node.uri().equals(target.uri()) && !node.isSameProcessAs(target))
+                .map(Node::id)
+                .limit(MAX_PUBLISHED)
+                .collect(Collectors.joining(", "));
+        if (!sharing.isEmpty() && failure.cause() != DialCause.WRONG_KEY && failure.cause() != DialCause.JVM_PROXY) {
+            return "The same address is announced by " + sharing + ". Set ha.node.host and ha.node.port on each node to"
+                    + " an address that leads only to that node, and not to a load balancer";
+        }
+        return failure.cause().remedy(target.id(), dialler.id());
+    }
+
+    private void logChanges(List<LinkProblem> found, ClusterView view) {
+        for (LinkProblem problem : found) {
+            if (problem.certainty() == Certainty.ALIVE
+                    && warnings.allows(
+                            problem.nodeId(), problem.remedy(), store.loop().nanoTime())) {
+                log.warn(
+                        "Node {} is running but cannot be reached {}. Calls to the node fail or go to other nodes, unless"
+                                + " the node itself has opened a link. {}",
+                        problem.nodeId(),
+                        problem.text(),
+                        problem.remedy());
+            }
+        }
+        Set<String> unreachable = found.stream().map(LinkProblem::nodeId).collect(Collectors.toSet());
+        for (LinkProblem former : problems) {
+            if (former.certainty() == Certainty.ALIVE && !unreachable.contains(former.nodeId())) {
+                warnings.reset(former.nodeId());
+                if (view.members().stream().anyMatch(node -> node.id().equals(former.nodeId()))) {
+                    log.info("Connections to node {} no longer fail", former.nodeId());
+                }
+            }
+        }
+    }
+}

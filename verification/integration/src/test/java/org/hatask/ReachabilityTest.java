@@ -1,0 +1,123 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import org.hatask.support.Proof;
+import org.hatask.support.net.TcpProxy;
+import org.hatask.support.process.FreePorts;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Tests that the status and the log of both nodes explain why one node cannot connect to another. */
+@Timeout(240)
+@ExtendWith(OutputCaptureExtension.class)
+class ReachabilityTest {
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {
+
+        @Bean
+        WhereDesk desk(HaCluster cluster) {
+            return new WhereDesk(cluster);
+        }
+    }
+
+    static String status(TestNodes nodes, String id) throws Exception {
+        URI uri = URI.create("http://127.0.0.1:" + nodes.port(id) + "/actuator/ha/status");
+        return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
+                .body();
+    }
+
+    static void awaitStatus(TestNodes nodes, String id, String... parts) {
+        await().atMost(Duration.ofSeconds(90))
+                .pollInterval(Duration.ofMillis(300))
+                .untilAsserted(() -> assertThat(status(nodes, id)).contains(parts));
+    }
+
+    @Test
+    void withoutAnyLinkBothNodesNameTheAddressAndTheRemedyUntilThePortsAreMapped(CapturedOutput output)
+            throws Exception {
+        List<Integer> ports = FreePorts.several(2);
+        try (TestNodes nodes = new TestNodes(Application.class)) {
+            nodes.start("n1", "ha.node.port=" + ports.get(0));
+            nodes.masterId();
+            nodes.start("n2", "ha.node.port=" + ports.get(1));
+            nodes.awaitAgreement();
+            String error = "from n2 at http://127.0.0.1:" + ports.get(0) + ": connection refused";
+
+            awaitStatus(nodes, "n2", "is master and cannot be reached " + error, "stays master", "ha.node.port on n1");
+            awaitStatus(nodes, "n1", "cannot be reached " + error, "ha.node.port on n1", "ha.link.enabled=false");
+            assertThat(status(nodes, "n2")).contains("ha.link.enabled=false").doesNotContain("elected");
+            // One line on each node.
+            assertThat(output.getOut().lines().filter(line -> line.contains(error) && line.contains("is running but")))
+                    .hasSize(2)
+                    .allMatch(line -> line.contains("WARN") && line.contains("ha.node.port on n1"));
+
+            try (TcpProxy first = map(ports.get(0), nodes.port("n1"));
+                    TcpProxy second = map(ports.get(1), nodes.port("n2"))) {
+                awaitStatus(nodes, "n1", "\"level\":\"OK\"");
+                awaitStatus(nodes, "n2", "\"level\":\"OK\"");
+                WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
+                assertThat(List.of(first, second))
+                        .allMatch(proxy -> !proxy.connections().isEmpty());
+            }
+        }
+    }
+
+    private static TcpProxy map(int announced, int actual) {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        return new TcpProxy(
+                new InetSocketAddress(loopback, announced),
+                new InetSocketAddress(loopback, actual),
+                connection -> new TcpProxy.Interceptor() {});
+    }
+
+    @Proof
+    @Test
+    void aWrongKeyIsDistinguishedFromAnotherNodeAtTheAddress() throws Exception {
+        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
+            nodes.start("key", "ha.security.key=q0m1yJ1mYxkq7mB0b6cQe2Jt8dPZr4uVwLh9sNfG3aE=");
+            nodes.start("shared", "ha.node.port=" + nodes.port("n1"));
+
+            awaitStatus(nodes, "key", "different cluster keys", "Set the same ha.security.key on key and");
+            awaitStatus(nodes, "n1", "Set the same ha.security.key on key and n1", "same address is announced by n1");
+            awaitStatus(nodes, "shared", "same address is announced by n1");
+        }
+    }
+
+    @Proof
+    @Test
+    void withOneWayReachabilityCallsWorkAndBothNodesReportTheAddress() throws Exception {
+        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
+            nodes.start("n2", "ha.node.scheme=https");
+
+            for (String id : List.of("n1", "n2")) {
+                awaitStatus(
+                        nodes,
+                        id,
+                        "DEGRADED",
+                        "cannot be reached from n1 at https://127.0.0.1:" + nodes.port("n2"),
+                        "ha.node.scheme=http");
+                assertThat(status(nodes, id)).doesNotContain("ha.link.enabled");
+            }
+            WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
+        }
+    }
+}
