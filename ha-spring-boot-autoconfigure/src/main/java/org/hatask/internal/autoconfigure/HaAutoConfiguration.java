@@ -11,6 +11,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.coordination.CrashWitnesses;
@@ -53,6 +54,7 @@ import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.CrashTakeover;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.lifecycle.MembershipMonitor;
 import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.MemoryNetwork;
@@ -447,6 +449,13 @@ public class HaAutoConfiguration {
         return readiness;
     }
 
+    @Bean(initMethod = "start")
+    MembershipMonitor haMembershipMonitor(
+            Store store, ClusterState cluster, LinkTransport transport, RoleReadiness readiness, HaThreads threads) {
+        return new MembershipMonitor(
+                store, cluster, transport::links, () -> threads.events().execute(readiness::update));
+    }
+
     @Bean
     @ConditionalOnProperty(prefix = "ha.election", name = "crash-takeover", matchIfMissing = true)
     CrashTakeover haCrashTakeover(
@@ -480,8 +489,11 @@ public class HaAutoConfiguration {
         return new NodeLifecycle(
                 name.value(),
                 cluster,
-                () -> identity.complete()
-                        .withTasks(NodeTasks.of(registrar.registry().signatures())),
+                () -> {
+                    Node self = identity.complete();
+                    identity.warnAboutDefaults(self, properties.strategy() == HaProperties.ElectionMode.MANUAL);
+                    return self.withTasks(NodeTasks.of(registrar.registry().signatures()));
+                },
                 coordination,
                 gate::admit,
                 membership,

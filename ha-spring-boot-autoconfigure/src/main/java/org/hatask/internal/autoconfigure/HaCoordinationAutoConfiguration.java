@@ -137,7 +137,7 @@ public class HaCoordinationAutoConfiguration {
 
     @Bean
     NodeIdentity haNodeIdentity(HaProperties properties, CoordinationEndpoint endpoint, ApplicationContext context) {
-        return new NodeIdentity(properties.ownNode(), endpoint.isOnThisMachine(), context);
+        return new NodeIdentity(properties.ownNode(), endpoint, context);
     }
 
     @Bean
@@ -177,8 +177,8 @@ public class HaCoordinationAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Membership haMembership(Store store, ClusterState cluster) {
-        return new StoreMembership(store, cluster);
+    Membership haMembership(Store store, ClusterState cluster, NodeIdentity identity) {
+        return new StoreMembership(store, cluster, identity::socket);
     }
 
     @Bean

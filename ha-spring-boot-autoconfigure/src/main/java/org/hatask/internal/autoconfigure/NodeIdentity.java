@@ -38,15 +38,19 @@ final class NodeIdentity {
 
     private final HaProperties.NodeProperties properties;
     private final ApplicationContext context;
+    private final Machine machine;
+    private final boolean hasLocalStore;
     private final String host;
     private final String incarnation = HexFormat.of().formatHex(randomBytes());
     private final Instant startedAt = Instant.now();
     private final String id;
 
-    NodeIdentity(HaProperties.NodeProperties properties, boolean allOnThisMachine, ApplicationContext context) {
+    NodeIdentity(HaProperties.NodeProperties properties, CoordinationEndpoint endpoint, ApplicationContext context) {
         this.properties = properties;
         this.context = context;
-        this.host = host(properties, allOnThisMachine, context.getEnvironment());
+        this.machine = Machine.detect(context.getEnvironment());
+        this.hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
+        this.host = host(properties, endpoint.isOnThisMachine(), context.getEnvironment());
         this.id = id(properties, context.getEnvironment());
     }
 
@@ -83,8 +87,9 @@ final class NodeIdentity {
     }
 
     /**
-     * Returns the configured id, or host and port. With a random port or without a web server, no stable id exists, so
-     * the incarnation replaces the port.
+     * Returns the configured id, or a name and the port. The name is {@code ha.node.host} if that is routable, and
+     * otherwise the name of the {@link Machine}, because a detected address may be in use on other hosts too. With a
+     * random port or without a web server, no stable id exists, so the incarnation replaces the port.
      */
     private String id(HaProperties.NodeProperties properties, Environment environment) {
         if (StringUtils.hasText(properties.id())) {
@@ -92,7 +97,50 @@ final class NodeIdentity {
         }
         String port = Objects.toString(properties.port(), environment.getProperty("server.port", "8080"));
         boolean hasFixedPort = EmbeddedServer.willListen(context) && !port.equals("0");
-        return host.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
+        String name = hasConfiguredHost() && hostScope() == HostScope.ROUTABLE ? host : machine.name();
+        return name.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
+    }
+
+    private boolean hasConfiguredHost() {
+        return StringUtils.hasText(properties.host());
+    }
+
+    private HostScope hostScope() {
+        return HostScope.of(host, machine.kind());
+    }
+
+    /** Logs a warning if other hosts cannot reach the announced address, or if a promotion would not survive a deployment. */
+    void warnAboutDefaults(Node announced, boolean manualElection) {
+        HostScope scope = hostScope();
+        boolean isIntended = scope == HostScope.LOOPBACK && hasLocalStore
+                || scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost();
+        if (announced.acceptsLinks() && scope != HostScope.ROUTABLE && !isIntended) {
+            log.warn(
+                    "Node {} announces {}, which is {}. Nodes on other hosts cannot call this node. Set ha.node.host to"
+                            + " an address that all nodes can reach, and ha.node.port if the port is mapped",
+                    id,
+                    announced.uri(),
+                    scope.description());
+        }
+        boolean hasStableId = StringUtils.hasText(properties.id())
+                || hasConfiguredHost() && scope == HostScope.ROUTABLE
+                || machine.kind() == Machine.Kind.SERVER;
+        if (manualElection && !hasStableId) {
+            log.warn(
+                    "Node {} has a default id, which can change when its container is replaced. If this node is the"
+                            + " appointed master, the cluster then has no master until an operator promotes a node. Set ha.node.id",
+                    id);
+        }
+    }
+
+    /** Identifies the socket on which the web server listens, or returns null if there is none. */
+    @Nullable
+    String socket() {
+        EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
+        EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
+        return server == null || server.port() <= 0
+                ? null
+                : machine.socket(context.getEnvironment().getProperty("server.address", ""), server.port());
     }
 
     String id() {

@@ -12,8 +12,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Keeps web traffic away from a node that should not serve it. The readiness is "refusing traffic" until this node has
- * joined the cluster, while the node is drained by an operator or rejected for conflicting task declarations, and while
+ * Keeps web traffic away from a node that should not serve it. The readiness is "refusing traffic" while this node is
+ * not a member (an outage of the store keeps the last known members), while the node is drained by an operator or rejected for conflicting task declarations, and while
  * the node is a backup in the primary-backup topology. Spring Boot marks the application as ready after startup. This
  * class revokes that state when necessary and restores the state afterwards.
  *
@@ -24,7 +24,6 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
     private final BooleanSupplier roleAcceptsTraffic;
-    private boolean hasEverJoined;
     private boolean started;
     private boolean stopping;
     private boolean publishedReady = true;
@@ -70,10 +69,10 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */
     synchronized void update() {
         ClusterView view = cluster.view();
-        hasEverJoined |= view.isJoined();
         // DRAINING means that the node is shutting down, and DRAINED that an operator has taken it out of service.
         stopping |= view.self().state() == NodeState.DRAINING;
-        boolean shouldBeReady = hasEverJoined
+        boolean shouldBeReady = view.isJoined()
+                && !cluster.isEvicted()
                 && !cluster.isRejected()
                 && view.self().state() != NodeState.DRAINED
                 && roleAcceptsTraffic.getAsBoolean();

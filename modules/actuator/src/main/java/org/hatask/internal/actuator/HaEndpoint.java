@@ -105,7 +105,7 @@ public class HaEndpoint {
      * the command is done, 202 if still in progress, 409 if refused without a change, 500 if failed and rolled back,
      * and 400 for an invalid request.
      *
-     * @param action {@code promote}, {@code demote}, {@code drain} or {@code resume}
+     * @param action {@code promote}, {@code demote}, {@code drain}, {@code resume} or {@code dismiss}
      * @param node the id of the target node
      * @param group restricts the command to a group, such as {@code imports}, or to a partition, such as
      *     {@code accounts/17}

@@ -78,6 +78,9 @@ public final class HaHealth {
                     "this node has not joined the cluster; its coordination"
                             + (detailed ? " at " + status.connectString() : "") + " is " + status.state());
         }
+        if (failure == null && cluster.isEvicted()) {
+            details.put("reason", "this node has lost its session, and the other nodes continue without it");
+        }
         if (detailed && status.problem() != null) {
             details.put("problem", status.problem());
         }
@@ -85,6 +88,7 @@ public final class HaHealth {
         if (detailed && standbyStatus != null) {
             details.put("standby", standbyStatus);
         }
-        return new HealthResult(failure != null ? "DOWN" : view.isJoined() ? "UP" : "OUT_OF_SERVICE", details);
+        return new HealthResult(
+                failure != null ? "DOWN" : view.isJoined() && !cluster.isEvicted() ? "UP" : "OUT_OF_SERVICE", details);
     }
 }

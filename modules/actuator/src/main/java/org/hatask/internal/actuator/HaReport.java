@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *     the last known master reports that its lease has expired
  * @param members all members
  * @param groups the groups with their own masters; omitted if empty
- * @param departed the nodes that this node saw leave within the last hour and that have not returned
+ * @param departed the nodes that this node saw leave within the last hour and that were neither replaced nor dismissed
  * @param totals the totals of all members that have responded recently
  * @param tasks the tasks of this node, with the statistics of those members
  * @param blocked the calls on those members that are waiting for an eligible node

@@ -1,15 +1,12 @@
 package org.hatask.internal.actuator;
 
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.hatask.NodeHealthChangedEvent;
@@ -22,6 +19,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -39,17 +37,15 @@ public final class RecentEvents implements ClusterListener {
     private static final Logger log = LoggerFactory.getLogger(RecentEvents.class);
 
     static final int MAX_EVENTS = 100;
-    private static final int MAX_DEPARTED = 50;
     private static final int MAX_TEXT_LENGTH = 300;
-    private static final Duration DEPARTED_RETENTION = Duration.ofHours(1);
 
     private final Predicate<Node> leaving;
     private final Clock clock;
     private final Deque<HaReport.EventInfo> events = new ArrayDeque<>();
-    private final Map<String, HaReport.DepartureInfo> departed = new LinkedHashMap<>();
+    private final Departures departures = new Departures();
 
-    /** The incarnations of the members whose last health status was UNREACHABLE. */
-    private final Set<String> unreachableIncarnations = new HashSet<>();
+    /** Since when each member has been UNREACHABLE, by incarnation. */
+    private final Map<String, Instant> unreachableSince = new HashMap<>();
 
     /**
      * Creates the recorder.
@@ -66,12 +62,9 @@ public final class RecentEvents implements ClusterListener {
         return List.copyOf(events);
     }
 
-    /** Returns the nodes that left within the last hour and have not returned, oldest first. */
+    /** Returns the nodes that left within the last hour and were neither replaced nor dismissed, oldest first. */
     synchronized List<HaReport.DepartureInfo> departed() {
-        Instant cutoff = clock.instant().minus(DEPARTED_RETENTION);
-        return departed.values().stream()
-                .filter(node -> node.at().isAfter(cutoff))
-                .toList();
+        return departures.missing(clock.instant());
     }
 
     @Override
@@ -85,10 +78,16 @@ public final class RecentEvents implements ClusterListener {
             before.members().stream()
                     .filter(node::isSameProcessAs)
                     .findFirst()
-                    .ifPresentOrElse(old -> recordStateChange(old, node), () -> recordJoin(node));
+                    .ifPresentOrElse(old -> recordStateChange(old, node), () -> recordJoin(node, before));
         }
-        unreachableIncarnations.retainAll(
-                after.members().stream().map(Node::incarnation).toList());
+        after.commands().actions().stream()
+                .filter(action -> action.kind() == OperatorAction.CommandKind.DISMISS
+                        && action.result() == OperatorAction.CommandResult.DONE
+                        && before.commands().action(action.id()).isEmpty())
+                .forEach(action -> departures.forget(action.node()));
+        unreachableSince
+                .keySet()
+                .retainAll(after.members().stream().map(Node::incarnation).toList());
         Master master = after.master();
         if (master != null && !master.equals(before.master())) {
             add(
@@ -128,15 +127,23 @@ public final class RecentEvents implements ClusterListener {
                 add(HaReport.EventKind.MASTER, node, "took over " + GroupReporter.formatGroups(groups)));
     }
 
-    private void recordJoin(Node node) {
-        departed.remove(node.id());
+    private void recordJoin(Node node, ClusterView before) {
+        boolean hasReturned =
+                departures.forget(node.id()) || before.member(node.id()).isPresent();
+        // The first view lists the nodes that were members before this node.
+        boolean isNew = !before.members().isEmpty() || node.isSameProcessAs(before.self());
+        if (isNew && !hasReturned) {
+            departures.onJoined(node, clock.instant());
+        }
         add(HaReport.EventKind.JOINED, node.id(), "joined (" + node.uri() + ")");
     }
 
     private void recordDeparture(Node node, ClusterView before, ClusterView after) {
         HaReport.Departure how = departure(node, before);
         if (how == HaReport.Departure.VANISHED && !node.isSameProcessAs(after.self())) {
-            log.warn("Node {} left the cluster unexpectedly. Check the end of its log, and restart it", node.id());
+            log.warn(
+                    "Node {} left the cluster unexpectedly. Other nodes take over its work. Check the end of its log",
+                    node.id());
         }
         add(
                 HaReport.EventKind.LEFT,
@@ -146,14 +153,9 @@ public final class RecentEvents implements ClusterListener {
                     case VANISHED -> "left the cluster unexpectedly";
                     case UNKNOWN -> "left";
                 });
-        // After a quick restart, a new incarnation with the same id is already a member. Removing the entry first moves
-        // it to the end of the map, so that the oldest entry is evicted.
+        // After a quick restart, a new incarnation with the same id is already a member.
         if (after.member(node.id()).isEmpty()) {
-            departed.remove(node.id());
-            departed.put(node.id(), new HaReport.DepartureInfo(node.id(), node.incarnation(), clock.instant(), how));
-            if (departed.size() > MAX_DEPARTED) {
-                departed.remove(departed.keySet().iterator().next());
-            }
+            departures.onLeft(node, how, unreachableSince.get(node.incarnation()), clock.instant());
         }
     }
 
@@ -169,7 +171,7 @@ public final class RecentEvents implements ClusterListener {
         Master last = before.master() != null ? before.master() : before.formerMaster();
         boolean wasMaster = last != null && last.is(node)
                 || before.assignment().leaders().stream().anyMatch(leader -> leader.is(node));
-        return wasMaster || unreachableIncarnations.contains(node.incarnation())
+        return wasMaster || unreachableSince.containsKey(node.incarnation())
                 ? HaReport.Departure.VANISHED
                 : HaReport.Departure.UNKNOWN;
     }
@@ -191,9 +193,9 @@ public final class RecentEvents implements ClusterListener {
     synchronized void on(NodeHealthChangedEvent event) {
         boolean healthy = event.after() == NodeHealthChangedEvent.Status.UP;
         if (event.after() == NodeHealthChangedEvent.Status.UNREACHABLE) {
-            unreachableIncarnations.add(event.node().incarnation());
+            unreachableSince.putIfAbsent(event.node().incarnation(), clock.instant());
         } else {
-            unreachableIncarnations.remove(event.node().incarnation());
+            unreachableSince.remove(event.node().incarnation());
         }
         add(
                 HaReport.EventKind.HEALTH,

@@ -104,7 +104,7 @@ final class StatusEvaluator {
                         node.id(),
                         "left the cluster unexpectedly",
                         node.at(),
-                        "Restart the node. This concern expires after an hour"));
+                        "Restart or replace the node, or dismiss it if it is no longer needed"));
         checkFailures();
         LinkConcerns.addTo(concerns, input.linkProblems());
         concerns.sort(Comparator.comparing(Concern::severity).reversed());

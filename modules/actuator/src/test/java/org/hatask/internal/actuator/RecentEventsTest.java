@@ -23,9 +23,11 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -168,6 +170,75 @@ class RecentEventsTest {
         now = NOON;
         members(n1, node("n2", "another"));
         assertThat(events.departed()).isEmpty();
+    }
+
+    private List<String> missing() {
+        return events.departed().stream().map(HaReport.DepartureInfo::id).toList();
+    }
+
+    @Test
+    void eachNewNameReplacesOneDepartedNode() {
+        members(n1, n2, node("n3", "c"));
+        members(n1);
+        members(n1, node("pod-a", "d"));
+        assertThat(missing()).hasSize(1);
+        members(n1, node("pod-a", "d"), node("pod-b", "e"));
+        assertThat(missing()).isEmpty();
+    }
+
+    @Test
+    void restartsAndCrashLoopsOfOtherNodesDoNotHideALoss() {
+        members(n1, n2, node("n3", "c"));
+        members(n1, node("n3", "c"));
+        members(n1, node("n3", "restarted"));
+        members(n1);
+        members(n1, node("n3", "again"));
+        for (int i = 0; i < 300; i++) {
+            members(n1);
+            members(n1, node("pod-" + i, "i" + i));
+        }
+        assertThat(missing()).containsExactly("n2");
+    }
+
+    @Test
+    void aReplacementMayJoinBeforeTheSessionOfAKilledNodeExpires() {
+        health(n2, Status.UP, Status.UNREACHABLE, "connection refused");
+        now = NOON.plusSeconds(3);
+        members(n1, n2, node("pod-a", "c"));
+        members(n1, node("pod-a", "c"));
+        assertThat(missing()).isEmpty();
+    }
+
+    @Test
+    void aRollingUpdateMayKillTheOldNodeAfterStartingTheNewOne() {
+        now = NOON.plusSeconds(3600);
+        Node next = aNode("pod-a", "c").startedAt(now).build();
+        Node nextVersion =
+                aNode("pod-b", "d").startedAt(now.plusSeconds(1)).build().withVersion("2");
+        members(n1, n2, next);
+        members(n1, next);
+        members(n1, next, nextVersion);
+        members(n1, nextVersion);
+        assertThat(missing()).isEmpty();
+
+        members(n1);
+        assertThat(missing()).containsExactly("pod-b");
+    }
+
+    @Test
+    void aDismissalAppliesOnlyToTheEarlierDeparture() {
+        OperatorCommands dismissed = OperatorCommands.NONE.with(OperatorAction.received(
+                        new CommandHandler.Command(OperatorAction.CommandKind.DISMISS, "n2", null, "ann", null),
+                        "n3",
+                        NOON)
+                .withResult(OperatorAction.CommandResult.DONE, "done", NOON));
+        members(n1);
+        cluster.setMembers(List.of(n1), dismissed);
+        assertThat(missing()).isEmpty();
+
+        cluster.setMembers(List.of(n1, n2), dismissed);
+        cluster.setMembers(List.of(n1), dismissed);
+        assertThat(missing()).containsExactly("n2");
     }
 
     @Test

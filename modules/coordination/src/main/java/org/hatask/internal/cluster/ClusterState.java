@@ -29,6 +29,7 @@ public final class ClusterState {
     private volatile ClusterView view;
     private volatile @Nullable Thread startupThread;
     private volatile boolean rejected;
+    private volatile boolean evicted;
     private volatile FenceFloors fenceFloors = FenceFloors.NONE;
 
     public ClusterState(Node self, Executor notifier) {
@@ -75,6 +76,15 @@ public final class ClusterState {
 
     public void setRejected(boolean rejected) {
         this.rejected = rejected;
+    }
+
+    /** Returns whether the cluster continues without this node, which cannot reach the store and still has the last known view. */
+    public boolean isEvicted() {
+        return evicted;
+    }
+
+    public void setEvicted(boolean evicted) {
+        this.evicted = evicted;
     }
 
     /** Returns the {@link FenceFloors} that were stored when this node was admitted to the cluster. */

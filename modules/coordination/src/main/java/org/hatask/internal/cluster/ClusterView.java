@@ -109,6 +109,11 @@ public record ClusterView(
         return members.stream().anyMatch(node -> node.mayBecomeMaster() && !node.isSameProcessAs(self));
     }
 
+    /** Returns whether another process is a member under this node's id. */
+    public boolean isIdTaken() {
+        return member(self.id()).filter(member -> !member.isSameProcessAs(self)).isPresent();
+    }
+
     /** Returns whether this node is a member. */
     public boolean isJoined() {
         return members.stream().anyMatch(self::isSameProcessAs);

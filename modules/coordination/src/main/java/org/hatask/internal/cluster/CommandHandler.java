@@ -5,7 +5,7 @@ import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the commands that an operator sends to {@code /actuator/ha} for the whole cluster: promote, demote, drain and resume. A command
+ * Executes the commands that an operator sends to {@code /actuator/ha} for the whole cluster: promote, demote, drain, resume and dismiss. A command
  * is stored first and stays pending until the master has changed, which the engine reports through the {@code on...} methods. Works on any
  * node. Thread-safe.
  */

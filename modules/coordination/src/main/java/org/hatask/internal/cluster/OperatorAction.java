@@ -40,7 +40,9 @@ public record OperatorAction(
         /** Excludes the node from tasks and from the mastership, even after a restart. */
         DRAIN,
         /** Reverses a drain. */
-        RESUME
+        RESUME,
+        /** Forgets a node that has left: its departure and its drains. */
+        DISMISS
     }
 
     /** The status of a command. Every value except {@link #UNDER_WAY} is final. */

@@ -21,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * @param drained the drained nodes, by node id
  * @param actions the recent commands, oldest first, including refused commands
  * @param version the version of the record, which increases with every change
+ * @param absentSince since when each node that a command still names is not a member, on the store's clock and by node id
  */
 public record OperatorCommands(
         @Nullable Appointment appointment,
         Map<String, DrainCommand> drained,
         List<OperatorAction> actions,
-        int version) {
+        int version,
+        Map<String, Instant> absentSince) {
 
     /** How many accepted commands are kept. */
     public static final int MAX_ACTIONS = 50;
@@ -34,12 +36,26 @@ public record OperatorCommands(
     /** How many refused commands are kept. The limit is separate, so that refused commands cannot displace accepted commands. */
     public static final int MAX_REFUSED = 20;
 
+    /** The value in {@link #absentSince} for a node that an operator has dismissed. */
+    public static final Instant DISMISSED = Instant.EPOCH;
+
     /** The content before the first command. */
     public static final OperatorCommands NONE = new OperatorCommands(null, Map.of(), List.of(), 0);
 
     public OperatorCommands {
         drained = Map.copyOf(drained);
         actions = newest(actions);
+        absentSince =
+                Map.copyOf(Objects.requireNonNullElse(absentSince, Map.of())); // A stored record may lack the field.
+    }
+
+    /** Creates commands that name no absent node. */
+    public OperatorCommands(
+            @Nullable Appointment appointment,
+            Map<String, DrainCommand> drained,
+            List<OperatorAction> actions,
+            int version) {
+        this(appointment, drained, actions, version, Map.of());
     }
 
     private static List<OperatorAction> newest(List<OperatorAction> all) {
@@ -148,23 +164,34 @@ public record OperatorCommands(
     }
 
     public OperatorCommands withAppointment(@Nullable Appointment newAppointment) {
-        return new OperatorCommands(newAppointment, drained, actions, version);
+        return new OperatorCommands(newAppointment, drained, actions, version, absentSince);
     }
 
     public OperatorCommands withDrained(String nodeId, DrainCommand drain) {
         Map<String, DrainCommand> newDrained = new HashMap<>(drained);
         newDrained.put(nodeId, drain);
-        return new OperatorCommands(appointment, newDrained, actions, version);
+        return new OperatorCommands(appointment, newDrained, actions, version, absentSince);
     }
 
     public OperatorCommands withoutDrained(String nodeId) {
         Map<String, DrainCommand> remainingDrained = new HashMap<>(drained);
         remainingDrained.remove(nodeId);
-        return new OperatorCommands(appointment, remainingDrained, actions, version);
+        return new OperatorCommands(appointment, remainingDrained, actions, version, absentSince);
+    }
+
+    public OperatorCommands withAbsentSince(Map<String, Instant> newAbsentSince) {
+        return new OperatorCommands(appointment, drained, actions, version, newAbsentSince);
+    }
+
+    /** Removes the node's drain, and marks the node as dismissed, so that the master removes the remaining commands. */
+    public OperatorCommands withDismissed(String nodeId) {
+        Map<String, Instant> newAbsentSince = new HashMap<>(absentSince);
+        newAbsentSince.put(nodeId, DISMISSED);
+        return withoutDrained(nodeId).withAbsentSince(newAbsentSince);
     }
 
     public OperatorCommands withVersion(int newVersion) {
-        return new OperatorCommands(appointment, drained, actions, newVersion);
+        return new OperatorCommands(appointment, drained, actions, newVersion, absentSince);
     }
 
     /** Returns a copy that contains the command. A command with the same id is replaced. */
@@ -174,7 +201,7 @@ public record OperatorCommands(
         if (!all.contains(action)) {
             all.add(action);
         }
-        return new OperatorCommands(appointment, drained, all, version);
+        return new OperatorCommands(appointment, drained, all, version, absentSince);
     }
 
     /** Returns a copy in which {@code update} was applied to every command that is still in progress. */

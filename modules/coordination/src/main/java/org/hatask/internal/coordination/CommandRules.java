@@ -47,6 +47,9 @@ record CommandRules(boolean operatorChoosesMaster) {
                 commands.isDrained(command.node())
                         ? Optional.empty()
                         : Optional.of("Node " + command.node() + " is not drained.");
+            case DISMISS ->
+                view.member(command.node())
+                        .map(node -> "Node " + node.id() + " is a member. Only a node that has left can be dismissed.");
         };
     }
 
@@ -157,6 +160,7 @@ record CommandRules(boolean operatorChoosesMaster) {
             case DRAIN ->
                 next.withDrained(command.node(), new OperatorCommands.DrainCommand(now, command.by(), command.why()));
             case RESUME -> next.withoutDrained(command.node());
+            case DISMISS -> next.withDismissed(command.node());
         };
     }
 
@@ -165,7 +169,7 @@ record CommandRules(boolean operatorChoosesMaster) {
         Master master = view.master();
         boolean targetsMaster = master != null && master.nodeId().equals(command.node());
         return switch (command.kind()) {
-            case RESUME -> true;
+            case RESUME, DISMISS -> true;
             case DRAIN -> !targetsMaster;
             case DEMOTE -> operatorChoosesMaster && !targetsMaster;
             case PROMOTE -> targetsMaster;

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * A record that is empty after a data loss in the store is restored from the last known commands, so that a drained node stays drained and
  * no node is promoted by accident. The coordination thread (the {@link Loop}) owns the state.
  */
-final class OperatorCommandsWatch {
+public final class OperatorCommandsWatch {
 
     private static final Logger log = LoggerFactory.getLogger(OperatorCommandsWatch.class);
 
@@ -30,7 +30,7 @@ final class OperatorCommandsWatch {
     }
 
     /** Returns the write that stores the commands, on condition that the record still has their version. */
-    static StoreWrite write(String path, OperatorCommands commands) {
+    public static StoreWrite write(String path, OperatorCommands commands) {
         // The store keeps the version, so the version in the content is always 0.
         return StoreWrite.set(path, RecordCodec.write(commands.withVersion(0)), commands.version());
     }

@@ -40,6 +40,7 @@ public final class RecordCodec {
     /** The size limit of a record. Nodes never write larger records. */
     public static final int MAX_BYTES = 512 * 1024;
 
+    private static final String SOCKET_FIELD = "socket";
     private static final int MAX_DEPTH = 16;
     private static final int MAX_TEXT = 4096;
 
@@ -102,6 +103,17 @@ public final class RecordCodec {
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
         }
+    }
+
+    /** Returns the content of a member record: the node, and the identity of its listening socket if there is one. */
+    static byte[] writeMember(Node node, @Nullable String socket) {
+        ObjectNode record = JSON.valueToTree(node);
+        return write(socket == null ? record : record.put(SOCKET_FIELD, socket));
+    }
+
+    /** Returns the socket in a member record, or null. */
+    static @Nullable String readSocket(byte[] json) {
+        return tree(json).map(record -> record.path(SOCKET_FIELD).textValue()).orElse(null);
     }
 
     // Jackson sets absent components to null, regardless of their nullness annotation.

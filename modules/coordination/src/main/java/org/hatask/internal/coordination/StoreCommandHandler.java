@@ -280,7 +280,7 @@ public final class StoreCommandHandler implements CommandHandler {
         return switch (action.kind()) {
             case PROMOTE -> action.node().equals(master);
             case DEMOTE, DRAIN -> !action.node().equals(master);
-            case RESUME -> false;
+            case RESUME, DISMISS -> false;
         };
     }
 

@@ -8,9 +8,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * <p>During a store outage the last known members stay in the view. After a reconnection, a missing member is removed only after one
  * session timeout, because the other nodes have to reconnect too. Without an interruption, a missing member is removed immediately. If this
  * process is killed or paused, its record expires with the session. A paused process joins again after resuming.
+ *
+ * <p>A process never replaces the record of another process that may be alive, and instead waits until that record expires. Equal
+ * addresses prove nothing, because containers on different hosts can have the same address.
  */
 public final class StoreMembership implements Membership, EphemeralRecord.RecordListener {
 
@@ -36,6 +41,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
+    private final Supplier<@Nullable String> socketSupplier;
     private final RecordCache memberCache;
     private final OperatorCommandsWatch commandsWatch;
     private final EphemeralRecord ownRecord;
@@ -51,15 +57,23 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     /** The end of the period in which missing members may still be reconnecting, in nanoseconds; null outside such a period. */
     private @Nullable Long graceEnd;
 
-    /** Whether this process has ever been a member. */
-    private boolean everJoined;
+    /** Identifies the socket on which this process listens, or is null. */
+    private @Nullable String socket;
 
     /** Completes when this node's record is deleted; null until {@link #leave()} is called. */
     private @Nullable CompletableFuture<Void> leaveCompletion;
 
+    /** Since when another process has this node's id; null without a conflict. */
+    private @Nullable Long conflictSinceNanos;
+
     private long loggedConflictRevision;
 
-    public StoreMembership(Store store, ClusterState state) {
+    /**
+     * @param socketSupplier identifies the socket on which this process listens, uniquely across machines, or returns null. Called by
+     *     {@link #start()}
+     */
+    public StoreMembership(Store store, ClusterState state, Supplier<@Nullable String> socketSupplier) {
+        this.socketSupplier = socketSupplier;
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();
@@ -87,11 +101,13 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
     @Override
     public void start() {
+        String ownSocket = socketSupplier.get();
         loop.execute(() -> {
             if (started) {
                 return;
             }
             started = true;
+            socket = ownSocket;
             StoreSession current = store.session();
             if (current != null) {
                 join(current);
@@ -157,7 +173,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     /** Writes the current description of this node to the member record. */
     private void writeOwnRecord() {
         if (started && !closed && leaveCompletion == null) {
-            ownRecord.setDesired(RecordCodec.write(state.view().self().undrained()));
+            ownRecord.setDesired(RecordCodec.writeMember(state.view().self().undrained(), socket));
         }
     }
 
@@ -166,11 +182,9 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         Node self = state.view().self();
         Optional<Node> other = RecordCodec.readNode(found.value());
         boolean ownFormerSession = other.isPresent() && other.get().isSameProcessAs(self);
-        // An earlier process with this node's address must be dead, because this process now has the address.
-        // This rule applies only before the first join. Otherwise two living processes that publish the same
-        // address would replace each other's record forever.
-        boolean formerSelf =
-                !everJoined && other.isPresent() && other.get().uri().equals(self.uri());
+        // A process leaves the cluster before closing its socket. A member whose socket this process now has was
+        // therefore killed.
+        boolean formerSelf = socket != null && socket.equals(RecordCodec.readSocket(found.value()));
         // Member records are ephemeral. A persistent record has no living node, but blocks this node's id.
         boolean ownerless = found.owner() == 0;
         if (ownerless) {
@@ -187,11 +201,24 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         String holder = other.map(node -> "the node at " + node.uri() + " (incarnation " + node.incarnation() + ")")
                 .orElse("a record that cannot be read");
         String text = "Node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
-                + " does not join; set ha.node.id to a unique name, or stop the other node";
-        store.problems().show(ID_CONFLICT_PROBLEM, text);
-        if (found.revision() != loggedConflictRevision) {
+                + " waits and is not ready. If that process was killed, this node joins within "
+                + Durations.format(store.sessionTimeout())
+                + ". Otherwise set ha.node.id to a unique name, or stop the other node";
+        if (store.problems().show(ID_CONFLICT_PROBLEM, text)) {
+            log.warn("[{}] {}", store.cluster(), text);
+        }
+        long since = conflictSinceNanos == null ? loop.nanoTime() : conflictSinceNanos;
+        conflictSinceNanos = since;
+        boolean holderIsAlive =
+                loop.nanoTime() - since >= 2 * store.sessionTimeout().toNanos();
+        if (holderIsAlive && found.revision() != loggedConflictRevision) {
             loggedConflictRevision = found.revision();
-            log.error("[{}] {}", store.cluster(), text);
+            log.error(
+                    "[{}] Node id '{}' is still in use by {}, which is running. This node does not join and is not ready. Set"
+                            + " ha.node.id to a unique name, or stop the other node",
+                    store.cluster(),
+                    self.id(),
+                    holder);
         }
     }
 
@@ -201,7 +228,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         if (left == null) {
             store.problems().clear(ID_CONFLICT_PROBLEM);
             store.problems().clear(ACCESS_PROBLEM);
-            everJoined = true;
+            conflictSinceNanos = null;
             recomputeSoon();
         } else {
             left.complete(null);

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -290,11 +291,10 @@ public final class NodeHealth implements NodeHealthGate {
         String sickReason = breaker.isSick() ? breaker.currentStatus().reason() : null;
         departures.put(node.id(), new DepartedNode(breaker.circuitBreaker(), sickReason));
         if (departures.size() > MAX_DEPARTURES) {
-            // Forget the oldest departure, but never a state that an operator has forced.
+            // Forget the oldest departure, and a state that an operator has forced only if there is no other.
             departures.values().stream()
-                    .filter(departure ->
-                            !NodeBreakers.isForced(departure.breaker().getState()))
-                    .findFirst()
+                    .min(Comparator.comparing(departure ->
+                            NodeBreakers.isForced(departure.breaker().getState())))
                     .ifPresent(departures.values()::remove);
         }
         publish(breaker);

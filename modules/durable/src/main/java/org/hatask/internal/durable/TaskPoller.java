@@ -68,7 +68,7 @@ final class TaskPoller {
     /** Claims due tasks, and returns whether more may be due. */
     boolean claimDue() {
         String worker = lease.worker();
-        if (worker == null) {
+        if (worker == null || dependencies.cluster().view().isIdTaken()) {
             return false;
         }
         hasBacklog = true; // Set first, so that a slot that becomes free during the claim wakes the poller.

@@ -94,26 +94,19 @@ class ZooKeeperMembershipTest {
     }
 
     @Test
-    void aRestartedNodeAtTheSameAddressTakesThePlaceOfItsFormerSelfAtOnce() {
-        TestNode former = start("n1", 1);
-        awaitJoined(former);
-        TestNode restarted = start("n1", 1);
-        await().until(() -> restarted
-                .state
-                .view()
-                .member("n1")
-                .filter(restarted.node::isSameProcessAs)
-                .isPresent());
-    }
-
-    @Test
-    void twoLivingNodesWithTheSameIdAndAddressDoNotFight() {
+    void aNewcomerWithTheSameIdAndAddressWaitsForTheLivingMember() {
         TestNode first = start("n1", 1);
         awaitJoined(first);
+
         TestNode second = start("n1", 1);
-        await().untilAsserted(() -> assertThat(first.store.status().problem()).contains("is in use by the node at"));
-        await().during(SESSION).until(() -> second.state.view().isJoined());
-        assertThat(second.store.status().problem()).isNull();
+
+        await().untilAsserted(() -> assertThat(second.store.status().problem()).contains("is in use by the node at"));
+        await().during(SESSION)
+                .until(() ->
+                        first.state.view().isJoined() && !second.state.view().isJoined());
+        assertThat(first.store.status().problem()).isNull();
+        first.close();
+        awaitJoined(second);
     }
 
     @Test

@@ -38,6 +38,15 @@ final class Scenario {
     }
 
     SimulatedNode start(String id, Placements version) {
+        return start(id, version, "socket of " + id);
+    }
+
+    /** Starts a node with the usual address of its id, but on another machine. */
+    SimulatedNode startElsewhere(String id) {
+        return start(id, SimulatedVersions.FIRST, "socket-" + starts);
+    }
+
+    private SimulatedNode start(String id, Placements version, String socket) {
         SimulatedNode node = new SimulatedNode(
                 simulation,
                 store,
@@ -45,6 +54,7 @@ final class Scenario {
                 strategy,
                 Mutation.NONE,
                 id,
+                socket,
                 ++starts,
                 version,
                 violation -> {

@@ -483,6 +483,9 @@ final class SimulatedCluster {
     /** Starts a process, even if a process with the same id and address is alive. */
     private void startAnother(String id) {
         Placements version = mayChangeVersion() && simulation.chance(0.3) ? anyVersion() : deployed;
+        // A restarted process gets the socket of its predecessor, and a process on another machine has its own.
+        SimulatedNode previous = nodes.get(id);
+        String socket = previous != null && previous.process.isDead() ? previous.socket : "socket-" + starts;
         SimulatedNode node = new SimulatedNode(
                 simulation,
                 server,
@@ -490,6 +493,7 @@ final class SimulatedCluster {
                 strategy,
                 mutation,
                 id,
+                socket,
                 ++starts,
                 version,
                 this::reportViolation,

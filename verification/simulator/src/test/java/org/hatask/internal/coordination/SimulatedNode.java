@@ -48,6 +48,7 @@ final class SimulatedNode implements MastershipListener {
     }
 
     final Node node;
+    final String socket;
     final Placements version;
     final SimulatedProcess process;
     final SimulatedConnection connection;
@@ -95,6 +96,7 @@ final class SimulatedNode implements MastershipListener {
             ElectionStrategy strategy,
             Mutation mutation,
             String id,
+            String socket,
             int start,
             Placements version,
             Consumer<String> violations,
@@ -102,6 +104,7 @@ final class SimulatedNode implements MastershipListener {
             BiConsumer<SimulatedNode, Map<Partition, Long>> onPartitionsGained) {
         this.simulation = simulation;
         this.mutation = mutation;
+        this.socket = socket;
         this.startedNanos = simulation.now();
         this.violations = violations;
         this.eventLog = eventLog;
@@ -121,7 +124,7 @@ final class SimulatedNode implements MastershipListener {
                 () -> mutation == Mutation.NO_DECLARATIONS ? SimulatedVersions.FIRST : version,
                 Duration.ZERO);
         Store store = gate;
-        this.membership = new StoreMembership(store, state);
+        this.membership = new StoreMembership(store, state, () -> socket);
         this.election = new StoreElection(strategy, store, state, this);
         this.groupTasks = new GroupTasks(onPartitionsGained);
         this.groups = strategy == ElectionStrategy.ASSIGNED

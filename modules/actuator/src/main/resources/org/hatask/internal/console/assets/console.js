@@ -175,6 +175,11 @@ const MEANING = {
   dismiss: () => 'The status stops reporting the failures so far. Nothing is run again.',
 };
 
+const MEANING_FOR_NODE = {
+  ...MEANING,
+  dismiss: node => `All nodes stop reporting that ${node} has left, and its drains are removed.`,
+};
+
 const MEANING_FOR_GROUP = {
   promote: group => `The node becomes master of ${group}. The current master hands over gracefully.`,
   demote: group => `Another node becomes master of ${group}.`,
@@ -225,7 +230,7 @@ async function act({ action, node, task, schedule, name, group }) {
     return;
   }
   const yes = schedule === undefined
-    ? await confirmed(action, node ?? name, MEANING[action], node && 'Reason, for the history')
+    ? await confirmed(action, node ?? name, (node ? MEANING_FOR_NODE : MEANING)[action], node && 'Reason, for the history')
     : await confirmed(action, name, MEANING_OF_SCHEDULE[action], INPUT_OF_SCHEDULE[action]);
   if (!yes) {
     return;

@@ -54,9 +54,10 @@ export function nodes({ report, now, commands, consoles }) {
     commands && h('td', { class: 'actions', 'data-key': 'actions' }, nodeActions(node))));
   const gone = report.departed.map(node => h('tr', { 'data-key': `gone-${node.id}`, class: 'gone' },
     h('th', { scope: 'row' }, node.id),
-    h('td', { colspan: 8 + (commands ? 1 : 0) + (reasons.size > 0 ? 1 : 0) },
+    h('td', { colspan: 8 + (reasons.size > 0 ? 1 : 0) },
       badge(node.how === 'VANISHED' ? 'bad' : 'quiet', node.how === 'VANISHED' ? 'GONE' : 'LEFT'), ' ',
-      `${duration(now - Date.parse(node.at))} ago${DEPARTURE_TEXT[node.how] ?? ''}`)));
+      `${duration(now - Date.parse(node.at))} ago${DEPARTURE_TEXT[node.how] ?? ''}`),
+    commands && h('td', { class: 'actions', 'data-key': 'actions' }, button('dismiss', 'Dismiss', { node: node.id }))));
   return table('Nodes', ['Node', 'Role', 'State', '#Up for', reasons.size > 0 && 'Reason', '#Calls', '#Executed', '#In flight', '#Load', 'Heap', commands && 'Commands'], [...rows, ...gone]);
 }
 

@@ -100,6 +100,9 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                         case DEMOTE ->
                             demote(checkEpoch(command, current, partition), partition, action.node(), description);
                         case DRAIN, RESUME -> drainOrResume(current, partition.group(), action);
+                        case DISMISS ->
+                            throw new CommandRefusedException(
+                                    "A node is dismissed for the whole cluster, so omit the group.");
                     };
             loop.onResult(groups.write(current, next), done -> {
                 if (done) {
@@ -126,7 +129,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
             throw new CommandRefusedException("There is no group '" + group + "'; groups: "
                     + String.join(", ", current.groups().keySet()) + ".");
         }
-        boolean wholeGroup = kind == CommandKind.DRAIN || kind == CommandKind.RESUME;
+        boolean wholeGroup = kind != CommandKind.PROMOTE && kind != CommandKind.DEMOTE;
         if (slash < 0 && (wholeGroup || states.size() == 1)) {
             // For a command on the whole group, partition 0 stands for the group.
             return new Partition(group, 0);
@@ -209,7 +212,7 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                 switch (action.kind()) {
                     case PROMOTE -> isMaster;
                     case DEMOTE -> !isMaster;
-                    case DRAIN, RESUME -> true;
+                    case DRAIN, RESUME, DISMISS -> true;
                 };
         if (isDone) {
             result.complete(action.withResult(

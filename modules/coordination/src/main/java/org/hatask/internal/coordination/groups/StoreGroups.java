@@ -37,6 +37,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
     private final LeaseRenewer lease;
     private final PartitionOwner owner;
     private final PartitionAssigner assigner;
+    private final AbsentNodeCleaner cleaner;
 
     /**
      * @param cluster the mastership of the cluster
@@ -58,6 +59,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
         this.assignments = new AssignmentWatch(store, state, this::reconcile, this::assign);
         this.owner = new PartitionOwner(store, state, lease, assignments, listener, this::reconcile);
         this.assigner = new PartitionAssigner(store, lease, assignments, cluster, owner::isLeavingGroups);
+        this.cleaner = new AbsentNodeCleaner(store, state, assignments);
     }
 
     @Override
@@ -160,6 +162,9 @@ public final class StoreGroups implements Mastership, AutoCloseable {
             assignments.start(session); // The first attempt may have failed.
             owner.onTick(session, tick);
             assigner.onTick(tick);
+            if (tick % LeaseRenewer.TICKS_PER_SESSION == 0 && cluster.heldEpoch() != 0) {
+                cleaner.clean(session);
+            }
         }
     }
 }

@@ -100,7 +100,7 @@ class IdleCostTest {
         ClusterState state = new ClusterState(node, notifier);
         JdbcCoordinationStore store = JdbcCoordinationStore.create(
                 dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION, true));
-        StoreMembership membership = new StoreMembership(store, state);
+        StoreMembership membership = new StoreMembership(store, state, () -> null);
         StoreElection election =
                 new StoreElection(StoreElection.ElectionStrategy.OLDEST, store, state, new MastershipListener() {
                     @Override

@@ -1,0 +1,106 @@
+package org.hatask.internal.lifecycle;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.link.LinkInfo;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects two faults of this node's membership that the member list alone does not show:
+ *
+ * <ul>
+ *   <li>The node is <em>evicted</em>: it has no session with the coordination store, while the heartbeats of another node
+ *       report a valid master lease. The store is therefore running, and has removed this node. During an outage of the
+ *       store no master has a lease, so no node counts as evicted.
+ *   <li>Another member announces the same address, so that callers reach at most one of the two nodes.
+ * </ul>
+ *
+ * <p>A fault counts after it has lasted for two session timeouts. By then, the lease of a master has expired in an outage,
+ * and the record of a killed process with this node's address is gone. The coordination thread owns the state.
+ */
+public final class MembershipMonitor {
+
+    private static final Logger log = LoggerFactory.getLogger(MembershipMonitor.class);
+    private static final String ADDRESS_PROBLEM = "address";
+    private static final int CHECKS_PER_SESSION = 4;
+    private static final int CHECKS_TO_CONFIRM = 2 * CHECKS_PER_SESSION;
+
+    private final Store store;
+    private final ClusterState cluster;
+    private final Supplier<List<LinkInfo>> links;
+    private final Runnable onEvictionChanged;
+    private long checksWhileOthersConnected;
+    private long checksWithSharedAddress;
+
+    /** @param onEvictionChanged called when {@link ClusterState#isEvicted()} has changed; must not block */
+    public MembershipMonitor(
+            Store store, ClusterState cluster, Supplier<List<LinkInfo>> links, Runnable onEvictionChanged) {
+        this.store = store;
+        this.cluster = cluster;
+        this.links = links;
+        this.onEvictionChanged = onEvictionChanged;
+    }
+
+    /** Starts the periodic checks, which end with the store's loop. */
+    public void start() {
+        store.loop().execute(this::check);
+    }
+
+    private void check() {
+        Duration interval = store.sessionTimeout().dividedBy(CHECKS_PER_SESSION);
+        store.loop().schedule(interval, this::check);
+        checkEviction();
+        checkAddress();
+    }
+
+    private void checkEviction() {
+        boolean disconnected = store.session() == null && !cluster.isRejected();
+        // A node reports epoch 0 while it holds no valid master lease.
+        boolean othersConnected = disconnected
+                && links.get().stream()
+                        .anyMatch(link -> link.report() != null && link.report().epoch() != 0);
+        checksWhileOthersConnected = othersConnected ? checksWhileOthersConnected + 1 : 0;
+        boolean evicted = disconnected && (cluster.isEvicted() || checksWhileOthersConnected > CHECKS_TO_CONFIRM);
+        if (evicted != cluster.isEvicted()) {
+            if (evicted) {
+                log.warn(
+                        "[{}] Node {} cannot reach {}, but other nodes can. The node is no longer a member, and is not"
+                                + " ready until it joins again. Check the network and the credentials of this node",
+                        store.cluster(),
+                        cluster.view().self().id(),
+                        store.name());
+            }
+            cluster.setEvicted(evicted);
+            onEvictionChanged.run();
+        }
+    }
+
+    private void checkAddress() {
+        ClusterView view = cluster.view();
+        Node self = view.self();
+        List<String> others = view.members().stream()
+                .filter(node -> node.acceptsLinks() && node.uri().equals(self.uri()))
+                .filter(node -> node.state() != NodeState.DRAINING && !node.id().equals(self.id()))
+                .map(Node::id)
+                .toList();
+        checksWithSharedAddress = others.isEmpty() || store.session() == null ? 0 : checksWithSharedAddress + 1;
+        if (checksWithSharedAddress <= CHECKS_TO_CONFIRM) {
+            store.problems().clear(ADDRESS_PROBLEM);
+            return;
+        }
+        String text =
+                "Node " + self.id() + " announces the same address " + self.uri() + " as " + String.join(", ", others)
+                        + ", so these nodes cannot call each other; set ha.node.host and ha.node.port on each node to an address"
+                        + " that leads only to that node";
+        if (store.problems().show(ADDRESS_PROBLEM, text)) {
+            log.warn("[{}] {}", store.cluster(), text);
+        }
+    }
+}
