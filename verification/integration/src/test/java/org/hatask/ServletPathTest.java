@@ -56,6 +56,7 @@ class ServletPathTest {
                     WithoutServlets.class,
                     "n2",
                     "spring.autoconfigure.exclude=" + (Boot.NO_DATABASE + ",").replaceFirst(".*?=", "")
+                            + "org.springframework.boot.actuate.autoconfigure.web.server.ManagementContextAutoConfiguration,"
                             + "org.springframework.boot.autoconfigure.web.servlet.DispatcherServletAutoConfiguration,"
                             + "org.springframework.boot.autoconfigure.web.servlet.error.ErrorMvcAutoConfiguration,"
                             + "org.springframework.boot.webmvc.autoconfigure.DispatcherServletAutoConfiguration,"

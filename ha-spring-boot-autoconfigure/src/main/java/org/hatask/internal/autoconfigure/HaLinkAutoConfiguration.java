@@ -141,8 +141,10 @@ public class HaLinkAutoConfiguration {
     static class ServletLinkConfiguration {
 
         @Bean
-        LinkServletPath haLinkServletPath(ObjectProvider<ServletRegistrationBean<?>> servlets) {
-            return new LinkServletPath(servlets.orderedStream());
+        LinkServletPath haLinkServletPath(
+                ObjectProvider<ServletRegistrationBean<?>> servlets, HaProperties properties) {
+            return new LinkServletPath(
+                    servlets.orderedStream(), properties.link().enabled());
         }
 
         /**

@@ -21,7 +21,7 @@ final class LinkServletPath implements ServletContextInitializer {
     private final String prefix;
     private final boolean needsServlet;
 
-    LinkServletPath(Stream<? extends ServletRegistrationBean<?>> servlets) {
+    LinkServletPath(Stream<? extends ServletRegistrationBean<?>> servlets, boolean linksEnabled) {
         List<String> prefixes = servlets.filter(ServletRegistrationBean::isEnabled)
                 // Prefer the application's main servlet to a tool, such as a database console.
                 .sorted(Comparator.comparing(servlet -> !"dispatcherServlet".equals(servlet.getServletName())))
@@ -29,8 +29,8 @@ final class LinkServletPath implements ServletContextInitializer {
                 .filter(mapping -> mapping.equals("/") || mapping.startsWith("/") && mapping.endsWith("/*"))
                 .map(mapping -> mapping.substring(0, mapping.lastIndexOf('/')))
                 .toList();
-        this.needsServlet = prefixes.isEmpty();
-        this.prefix = needsServlet || prefixes.contains("") ? "" : prefixes.get(0);
+        this.needsServlet = linksEnabled && prefixes.isEmpty();
+        this.prefix = prefixes.isEmpty() || prefixes.contains("") ? "" : prefixes.get(0);
     }
 
     /** Returns the path between the context path and {@link LinkServer#PATH}; empty or with a leading slash. */

@@ -70,7 +70,9 @@ enum HostileRequest {
                     : plain;
             String host = "Host: " + node.getHost() + "\r\n";
             socket.getOutputStream()
-                    .write(head.replaceFirst("\r\n", "$0" + host).getBytes(StandardCharsets.US_ASCII));
+                    .write(head.replaceFirst("/ha/link", node.getRawPath() + "$0")
+                            .replaceFirst("\r\n", "$0" + host)
+                            .getBytes(StandardCharsets.US_ASCII));
             answer = head(socket.getInputStream()).lines().findFirst().orElse("");
             plain.setSoTimeout(100);
             socket.getOutputStream().write(rest);
