@@ -3,6 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -92,10 +93,8 @@ class ThrowawayNamesTest {
 
         await().ignoreException(ConcurrentModificationException.class).untilAsserted(() -> {
             assertThat(survivor.bean(TaskStore.class).workers()).hasSize(1);
-            assertThat(survivor.bean(CircuitBreakerRegistry.class).getAllCircuitBreakers())
-                    .hasSize(1);
             Map<String, String> texts = reachableTexts(survivor);
-            assertThat(texts).containsKey("pod-%04d".formatted(GENERATIONS - 1));
+            assertThat(texts).containsKeys("pod-%04d".formatted(GENERATIONS - 1), "ha-task-n1");
             texts.keySet().removeIf(text -> oldNames.entrySet().stream()
                     .noneMatch(old -> text.contains(old.getKey()) || text.contains(old.getValue())));
             assertThat(texts).isEmpty();
@@ -145,6 +144,8 @@ class ThrowawayNamesTest {
             return Stream.concat(map.keySet().stream(), map.values().stream());
         } else if (container instanceof Collection<?> collection) {
             return collection.stream();
+        } else if (container instanceof CircuitBreakerRegistry registry) {
+            return registry.getAllCircuitBreakers().stream().map(CircuitBreaker::getName);
         } else if (container instanceof AtomicReference<?> reference) {
             return Stream.of(reference.get());
         }
