@@ -340,9 +340,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         }
     }
 
-    /** Simulates two machines that have the same bridge address and no {@code ha.node.id}. */
+    /** Simulates two machines that have the same bridge address and the same {@code ha.node.id}. */
     @Test
-    void aMasterHandsOverToTheProcessThatReplacedItsMemberRecord() {
+    void aNewcomerWithTheSameIdAndAddressWaitsUntilTheMasterHasLeft() {
         N n1 = startAsMaster("n1");
         Node same = n1.node;
         Node twin = aNode(same.id(), "twin")
@@ -353,9 +353,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
 
         N n2 = start(twin);
 
+        await().untilAsserted(() -> assertThat(n2.status().problem()).contains("Node id 'n1' is in use"));
+        assertThat(n1.state.view().isJoined()).isTrue();
+        assertThat(n1.isMaster()).isTrue();
+        assertThat(n1.events).containsExactly("gained 1");
+
+        n1.close();
         awaitHeld(n2);
-        assertThat(n1.isMaster()).isFalse();
-        assertThat(n1.events.get(1)).startsWith("lost 1: node id n1 is in use");
     }
 
     // ---- an unhealthy master
