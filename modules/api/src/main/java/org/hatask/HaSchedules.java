@@ -31,8 +31,8 @@ public interface HaSchedules {
      * @param timing determines the planned times
      * @param arguments the arguments of the method, the same for every run
      * @return the schedule after the change
-     * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, or the id or
-     *     the cron expression is invalid
+     * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, the id or
+     *     the cron expression is invalid, or the task's method security needs a user, which a scheduled run does not have
      */
     HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments);
 

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 public interface HaTasks {
 
     /**
-     * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called.
+     * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called. Method security
+     * and method validation check the call here, and throw the same exceptions as for a call of the method. The task runs as the user
+     * who submits it.
      *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param arguments the arguments of the method; numbers are widened as in a Java call, so {@code 42} matches a {@code long}

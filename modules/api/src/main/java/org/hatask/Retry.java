@@ -57,7 +57,7 @@ public @interface Retry {
 
     /**
      * Lists the exceptions that cause a retry, including their subclasses, for example {@code retryFor = IOException.class}. The
-     * default is every exception.
+     * default is every exception. A denial by Spring Security and a constraint violation are retried only if this list names them.
      */
     Class<? extends Throwable>[] retryFor() default {};
 

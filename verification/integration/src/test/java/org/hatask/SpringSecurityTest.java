@@ -2,6 +2,7 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -304,8 +305,12 @@ class SpringSecurityTest {
         as("ADMIN");
         assertThat(cluster.node(worker).bean(Office.class).ask()).isEqualTo(master);
         assertThat(cluster.node(master).bean(Office.class).ask()).isEqualTo(master);
-        // A task runs without an authenticated user, even on the caller's node, so a rule on the task itself denies
-        // access.
+        for (String node : List.of(master, worker)) {
+            assertThatNoException()
+                    .isThrownBy(() -> cluster.node(node).bean(Vault.class).guarded());
+        }
+
+        SecurityContextHolder.clearContext();
         for (String node : List.of(master, worker)) {
             assertThatExceptionOfType(AuthenticationCredentialsNotFoundException.class)
                     .isThrownBy(() -> cluster.node(node).bean(Vault.class).guarded());
@@ -315,6 +320,8 @@ class SpringSecurityTest {
         for (String node : List.of(master, worker)) {
             assertThatExceptionOfType(AccessDeniedException.class)
                     .isThrownBy(() -> cluster.node(node).bean(Office.class).ask());
+            assertThatExceptionOfType(AccessDeniedException.class)
+                    .isThrownBy(() -> cluster.node(node).bean(Vault.class).guarded());
         }
     }
 }

@@ -95,8 +95,8 @@ class ArchitectureTest {
             onlyUsedBy(List.of("autoconfigure", "metrics", "tracing"), "io.micrometer..");
 
     @ArchTest
-    static final ArchRule onlyTheConsoleUsesSpringSecurity =
-            onlyUsedBy(List.of("console"), "org.springframework.security..");
+    static final ArchRule onlyTheConsoleAndTheUserContextUseSpringSecurity =
+            onlyUsedBy(List.of("console", "security", "autoconfigure"), "org.springframework.security..");
 
     @ArchTest
     static final ArchRule onlyTheAutoConfigurationHasConfigurationClasses = noClasses()

@@ -23,11 +23,13 @@ import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.FiringProcessor;
 import org.hatask.internal.dispatch.HaTaskInterceptor;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
+import org.hatask.internal.dispatch.MethodSecurity;
 import org.hatask.internal.dispatch.NodeChooser;
 import org.hatask.internal.dispatch.NodeLoads;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.dispatch.Strategies;
+import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.hatask.internal.durable.DurableSchedules;
 import org.hatask.internal.durable.DurableTasks;
@@ -61,7 +63,9 @@ import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -130,6 +134,8 @@ public class HaAutoConfiguration {
                         beans.getBean(Coordination.class),
                         beans.getBean(DurableTasks.class),
                         beans.getBeanProvider(CallerCheck.class).stream().toList(),
+                        beans.getBean(SubmissionCheck.class),
+                        beans.getBean(CallerContext.class),
                         schedulerThreadPrefixes(beans)));
     }
 
@@ -200,8 +206,20 @@ public class HaAutoConfiguration {
     }
 
     @Bean
-    TaskInvoker haTaskInvoker(BeanFactory beans) {
-        return new TaskInvoker(beans);
+    SmartInitializingSingleton haMethodSecurityCheck(
+            ListableBeanFactory beans, TaskRegistrar registrar, HaProperties properties) {
+        return () -> MethodSecurity.requireUsers(
+                beans, registrar.registry().all(), properties.security().propagateUser());
+    }
+
+    @Bean
+    SubmissionCheck haSubmissionCheck(ListableBeanFactory beans, CallerContext callerContext) {
+        return new SubmissionCheck(beans, callerContext);
+    }
+
+    @Bean
+    TaskInvoker haTaskInvoker(BeanFactory beans, CallerContext callerContext) {
+        return new TaskInvoker(beans, callerContext);
     }
 
     @Bean
@@ -225,7 +243,7 @@ public class HaAutoConfiguration {
             ClusterState cluster,
             TaskInvoker invoker,
             ObjectProvider<TaskObserver> observers,
-            ObjectProvider<CallerContext> callerContext,
+            CallerContext callerContext,
             ArgumentCodec codec,
             TestSupport tests,
             Environment environment) {
@@ -241,7 +259,7 @@ public class HaAutoConfiguration {
                 invoker,
                 System::nanoTime,
                 TaskObserver.of(observers.orderedStream().toList()),
-                callerContext.getIfAvailable(() -> CallerContext.NONE),
+                callerContext,
                 properties.dispatch().warnOfChangedArguments()
                         ? new ArgumentChanges(codec, System::nanoTime)
                         : ArgumentChanges.IGNORED,
@@ -412,8 +430,10 @@ public class HaAutoConfiguration {
             ClusterState cluster,
             ArgumentCodec codec,
             TaskManager manager,
-            TaskExecutor executor) {
-        return new DurableTasks(registrar::registry, cluster, codec, manager, executor.callerContext());
+            TaskExecutor executor,
+            SubmissionCheck submissionCheck) {
+        return new DurableTasks(
+                registrar::registry, cluster, codec, manager, executor.callerContext(), submissionCheck);
     }
 
     @Bean

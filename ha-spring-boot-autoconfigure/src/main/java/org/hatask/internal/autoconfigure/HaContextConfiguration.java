@@ -1,21 +1,66 @@
 package org.hatask.internal.autoconfigure;
 
 import io.micrometer.context.ContextRegistry;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.security.AuthenticationCodec;
+import org.hatask.internal.security.UserContext;
 import org.hatask.internal.tracing.PropagatedContext;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
-/** Propagates the caller's thread-local context to tasks if Micrometer's context propagation is on the class path. */
+/**
+ * Propagates the caller's thread-locals to tasks if Micrometer's context propagation is on the class path, and the
+ * caller's user if Spring Security is.
+ */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnClass(ContextRegistry.class)
 class HaContextConfiguration {
 
     @Bean
-    @ConditionalOnMissingBean
-    CallerContext haCallerContext() {
-        return new PropagatedContext(ContextRegistry.getInstance());
+    CallerContext haCallerContext(HaProperties properties, ConfigurableListableBeanFactory beans, KnownBeans known) {
+        CallerContext values =
+                isPresent("io.micrometer.context.ContextRegistry") ? WithMicrometer.create() : CallerContext.NONE;
+        return isPresent("org.springframework.security.core.context.SecurityContextHolderStrategy")
+                ? WithSecurity.create(values, properties.security().propagateUser(), beans, known)
+                : values;
+    }
+
+    private static boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, HaContextConfiguration.class.getClassLoader());
+    }
+
+    /** Loaded only if the library is present. */
+    private static final class WithMicrometer {
+
+        static CallerContext create() {
+            return new PropagatedContext(ContextRegistry.getInstance());
+        }
+    }
+
+    /** Loaded only if the library is present. */
+    private static final class WithSecurity {
+
+        static CallerContext create(
+                CallerContext values, boolean enabled, ConfigurableListableBeanFactory beans, KnownBeans known) {
+            AuthenticationCodec codec = new AuthenticationCodec(
+                    AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of(),
+                    Objects.requireNonNull(beans.getBeanClassLoader()),
+                    known);
+            return new UserContext(
+                    values,
+                    codec,
+                    SingletonSupplier.of(
+                            () -> Optional.ofNullable(beans.getBeanProvider(SecurityContextHolderStrategy.class)
+                                    .getIfUnique())),
+                    enabled);
+        }
     }
 }

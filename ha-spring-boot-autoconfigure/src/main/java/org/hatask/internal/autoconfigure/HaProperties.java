@@ -46,7 +46,7 @@ import org.springframework.util.unit.DataSize;
  * @param failureDetection thresholds for marking a node as sick
  * @param executor threads that execute calls from other nodes
  * @param link connections between nodes
- * @param security keys that authenticate nodes
+ * @param security keys that authenticate nodes, and the user of tasks
  * @param fence database check that rejects writes of former masters
  * @param taskStore store for durable tasks
  * @param durable execution of durable tasks
@@ -691,9 +691,12 @@ public record HaProperties(
      *     only if all nodes are on one machine
      * @param acceptedKeys additional keys with which other nodes may authenticate during a key rotation: the next key
      *     before the switch, and the previous key until no node uses that key
+     * @param propagateUser whether a task runs as the Spring Security user of its caller. Credentials are never passed
      */
     public record SecurityProperties(
-            @Nullable String key, @DefaultValue List<String> acceptedKeys) {
+            @Nullable String key,
+            @DefaultValue List<String> acceptedKeys,
+            @DefaultValue("true") boolean propagateUser) {
 
         /** A rotation needs no more keys, and each key slows down the handshake of every link. */
         private static final int MAX_ACCEPTED = 4;

@@ -45,7 +45,8 @@ final class ArrayShape extends Shape {
         out.json().writeEndArray();
     }
 
-    private void writeElements(StateWriter out, Object value) throws IOException {
+    private void writeElements(StateWriter out, Object array) throws IOException {
+        Object value = array instanceof Object[] items ? out.filter(items, elementPosition) : array;
         int length = Array.getLength(value);
         for (int i = 0; i < length; i++) {
             try {

@@ -108,7 +108,7 @@ final class StateField {
     /** Writes the field as a JSON member, unless its value is null. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
-            Object value = get(owner);
+            Object value = out.filter(position, field, get(owner));
             if (value != null) {
                 out.json().writeFieldName(name);
                 out.writeField(field.getDeclaringClass(), position, value);

@@ -127,7 +127,14 @@ public final class StateFormat {
 
     /** Like {@link #values(Map, Class)}, and also allows the classes that the rest of a signature declares. */
     public Values values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
-        return new Values(types, declaringClass, signature);
+        Set<String> roots = new HashSet<>(packages);
+        roots.add(declaringClass.getPackageName());
+        return new Values(types, declaringClass.getClassLoader(), roots, signature);
+    }
+
+    /** Like {@link #values(Map, Class, Collection)}, for values that no application class declares. */
+    public Values values(Map<String, Type> types, ClassLoader loader, Collection<Type> signature) {
+        return new Values(types, loader, packages, signature);
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -143,15 +150,13 @@ public final class StateFormat {
         private final ValuePosition[] positions;
         private final AllowedClasses allowed;
 
-        private Values(Map<String, Type> types, Class<?> declaringClass, Collection<Type> signature) {
+        private Values(
+                Map<String, Type> types, ClassLoader loader, Collection<String> roots, Collection<Type> signature) {
             this.names = types.keySet().toArray(String[]::new);
             this.positions = types.values().stream().map(shapes::position).toArray(ValuePosition[]::new);
             List<Type> declared = new ArrayList<>(signature);
             declared.addAll(types.values());
-            Set<String> roots = new HashSet<>(packages);
-            roots.add(declaringClass.getPackageName());
-            this.allowed = new AllowedClasses(
-                    shapes, declaringClass.getClassLoader(), roots, DeclaredTypeScanner.classes(shapes, declared));
+            this.allowed = new AllowedClasses(shapes, loader, roots, DeclaredTypeScanner.classes(shapes, declared));
         }
 
         /**
@@ -166,7 +171,7 @@ public final class StateFormat {
             while (true) {
                 Output output;
                 try {
-                    output = write(values, plan, false);
+                    output = write(values, plan, null, false);
                 } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                     ValueCodecException problem = translate(e);
                     if (plan.omit(problem)) {
@@ -177,6 +182,18 @@ public final class StateFormat {
                 if (isAcceptable(output, plan)) {
                     return output.json();
                 }
+            }
+        }
+
+        /**
+         * Writes the values as {@link #write} does, but passes each part to the redactor first. A part that cannot be
+         * serialized is replaced or omitted. {@link #read} may reject the output, for example in a record's constructor.
+         */
+        public byte[] writeRedacted(Redactor redactor, @Nullable Object... values) throws ValueCodecException {
+            try {
+                return write(values, new ExceptionWritePlan(), redactor, false).json();
+            } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
+                throw translate(e);
             }
         }
 
@@ -206,17 +223,18 @@ public final class StateFormat {
             return !plan.correctMessages(errors, copies);
         }
 
-        private Output write(@Nullable Object[] values, ExceptionWritePlan plan, boolean escapeNonAscii)
+        private Output write(
+                @Nullable Object[] values, ExceptionWritePlan plan, @Nullable Redactor redactor, boolean escapeNonAscii)
                 throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
-                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan);
+                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan, redactor);
                 writer.startArray();
                 for (int i = 0; i < positions.length; i++) {
                     try {
-                        writer.writeTopLevel(positions[i], values[i]);
+                        writer.writeTopLevel(positions[i], writer.filter(positions[i], null, values[i]));
                     } catch (ValueCodecException e) {
                         throw e.prependPath(names[i]);
                     }
@@ -227,7 +245,7 @@ public final class StateFormat {
                     throw unpairedSurrogate;
                 }
                 // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
-                return write(values, plan, true);
+                return write(values, plan, redactor, true);
             }
             if (bytes.size() > maxLength) {
                 throw new StateWriter.OutputTooLongException();

@@ -2,6 +2,7 @@ package org.hatask.internal.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -43,6 +44,7 @@ final class StateWriter {
     private final AllowedClasses allowed;
     private final Predicate<Object> isBean;
     private final ExceptionWritePlan plan;
+    private final @Nullable PartFilter filter;
     private final List<Throwable> errors = new ArrayList<>();
     private final List<ReadCost> readCosts = new ArrayList<>();
     private int structureCount;
@@ -60,7 +62,9 @@ final class StateWriter {
             BooleanSupplier isTooLong,
             AllowedClasses allowed,
             Predicate<Object> isBean,
-            ExceptionWritePlan plan) {
+            ExceptionWritePlan plan,
+            @Nullable Redactor redactor) {
+        this.filter = redactor == null ? null : new PartFilter(redactor, allowed, isBean);
         this.json = json;
         this.isTooLong = isTooLong;
         this.allowed = allowed;
@@ -125,6 +129,33 @@ final class StateWriter {
         }
     }
 
+    /** Returns the value to write for a field, or for a top-level value if the field is null. Null omits the field. */
+    @Nullable
+    Object filter(ValuePosition position, @Nullable Field field, @Nullable Object value) {
+        if (filter == null) {
+            return value;
+        }
+        return field == null
+                ? filter.filter(position, null, "", value, restricted)
+                : filter.filter(
+                        position,
+                        field,
+                        field.getName(),
+                        value,
+                        allowed.restrictsFieldsOf(field.getDeclaringClass(), restricted));
+    }
+
+    /** Returns whether a {@link Redactor} changes the parts of values. */
+    boolean redacts() {
+        return filter != null;
+    }
+
+    /** Returns the elements, or the alternating keys and values, to write for a container. */
+    @Nullable
+    Object[] filter(@Nullable Object[] items, ValuePosition... positions) {
+        return filter == null ? items : filter.filter(items, positions, restricted);
+    }
+
     /** Writes the value of a field that <code>owner</code> declares. */
     void writeField(Class<?> owner, ValuePosition position, Object value) throws IOException {
         boolean before = restricted;
@@ -147,7 +178,8 @@ final class StateWriter {
      * Writes an array of values. The positions repeat: with two positions, they alternate as for the keys and values of
      * a map.
      */
-    void writeItems(@Nullable Object[] values, ValuePosition... positions) throws IOException {
+    void writeItems(@Nullable Object[] items, ValuePosition... positions) throws IOException {
+        @Nullable Object[] values = filter(items, positions);
         startArray();
         for (int i = 0; i < values.length; i++) {
             try {

@@ -293,6 +293,7 @@ public final class Dispatcher implements AutoCloseable {
         private final ValueCopier.ArgumentSnapshot arguments;
         private final Execution execution;
         private final int depth;
+        private final Executor callerCallbacks = executor.callerContext().withUser(callbacks);
         private final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
 
         /** The pending attempt or query, which is cancelled together with the call. */
@@ -317,7 +318,7 @@ public final class Dispatcher implements AutoCloseable {
          * Nesting depth} of this call.
          */
         private void resume(Runnable step) {
-            callbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
+            callerCallbacks.execute(() -> Nesting.<@Nullable Void>continueAt(depth, () -> {
                 step.run();
                 return null;
             }));

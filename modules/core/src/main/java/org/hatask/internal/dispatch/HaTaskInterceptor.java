@@ -18,6 +18,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.Coroutines;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskDefinition;
@@ -58,6 +59,8 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param coordination reports whether the view of the cluster is current
      * @param durable stores durable calls
      * @param checks report state of the caller that the task will not have
+     * @param submissionCheck authorizes and validates durable calls
+     * @param callerContext finds the user of a subscriber
      * @param schedulers the thread name prefixes of Spring's schedulers
      */
     public record Engine(
@@ -68,6 +71,8 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             Coordination coordination,
             DurableCalls durable,
             List<CallerCheck> checks,
+            SubmissionCheck submissionCheck,
+            CallerContext callerContext,
             List<String> schedulers) {}
 
     public HaTaskInterceptor(Map<Method, TaskDefinition> tasks, Supplier<Engine> engine) {
@@ -82,10 +87,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             return invocation.proceed();
         }
         Engine services = engine.get();
+        SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
+                ? defer(task, invocation, services)
+                : dispatch(task, invocation, services);
+        Object result = task.isDurable() && !FiringProcessor.isFiring(task)
+                ? services.submissionCheck().checkAndSubmit(task, invocation.getArguments(), call)
+                : call.submit();
         if (task.isSuspending()) {
-            return Coroutines.suspendCaller(task, invocation.getArguments(), defer(task, invocation, services));
+            return Coroutines.suspendCaller(
+                    task, invocation.getArguments(), result instanceof Mono<?> mono ? mono : Mono.justOrEmpty(result));
         }
-        return task.isReactive() ? defer(task, invocation, services) : dispatch(task, invocation, services);
+        return result;
     }
 
     /** Returns the arguments without the continuation of a Kotlin {@code suspend} function. */
@@ -98,11 +110,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private Mono<?> defer(TaskDefinition task, MethodInvocation invocation, Engine services) {
         // The subscription may happen on another thread than the call of the method.
         int depthAtAssembly = Nesting.depthOfNextCall();
-        return Mono.deferContextual(context -> Nesting.continueAt(
-                Math.max(
-                        depthAtAssembly,
-                        context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
-                () -> dispatchAsMono(task, invocation, services, context)));
+        return services.callerContext()
+                .deferCall(context -> Nesting.continueAt(
+                        Math.max(
+                                depthAtAssembly,
+                                context.<Integer>getOrEmpty(Nesting.class).orElse(0)),
+                        () -> dispatchAsMono(task, invocation, services, context)));
     }
 
     private Mono<?> dispatchAsMono(

@@ -3,6 +3,7 @@ package org.hatask.internal.dispatch;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.hatask.RemoteTaskException;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
@@ -10,6 +11,13 @@ import org.hatask.internal.text.Durations;
 
 /** Decides whether a failed attempt is retried, and after which pause. Immutable. */
 public final class RetryPolicy {
+
+    /** The exceptions that another attempt with the same user and the same arguments would throw again. */
+    private static final Set<String> REJECTIONS = Set.of(
+            "jakarta.validation.ConstraintViolationException",
+            "org.springframework.security.access.AccessDeniedException",
+            "org.springframework.security.authentication.AuthenticationCredentialsNotFoundException",
+            "org.springframework.validation.method.MethodValidationException");
 
     private final RetrySettings settings;
     private final IntervalFunction pauses;
@@ -36,8 +44,21 @@ public final class RetryPolicy {
 
     /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */
     public boolean covers(Outcome.Failed failed) {
-        return !matches(settings.noRetryFor(), failed)
+        return !isRejection(failed)
+                && !matches(settings.noRetryFor(), failed)
                 && (settings.retryFor().isEmpty() || matches(settings.retryFor(), failed));
+    }
+
+    /** Returns whether authorization or validation has rejected the call, unless {@code retryFor} names that exception. */
+    private boolean isRejection(Outcome.Failed failed) {
+        List<String> types = failed.typeNames();
+        for (int i = 0; i < types.size(); i++) {
+            if (REJECTIONS.contains(types.get(i))) {
+                List<String> exactTypes = types.subList(0, i + 1);
+                return settings.retryFor().stream().map(Class::getName).noneMatch(exactTypes::contains);
+            }
+        }
+        return false;
     }
 
     /**

@@ -1,5 +1,11 @@
 package org.hatask.internal.execute;
 
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
 /**
  * Propagates thread-bound values, such as a tenant or a locale, from a caller to its task. The values are serialized as
  * text, which is sent with direct calls and stored with durable tasks.
@@ -20,13 +26,13 @@ public interface CallerContext {
         public void clear() {}
     };
 
-    /** The maximum length of the serialized context, in characters. */
+    /** The maximum length of the serialized thread-local values without the user, in characters. */
     int MAX_LENGTH = 8000;
 
     /**
-     * Returns the current thread's values as one line of printable ASCII, or an empty string if there are none.
+     * Returns the current thread's values as one line of text, or an empty string if there are none.
      *
-     * @throws org.hatask.TaskRejectedException if the text is longer than {@link #MAX_LENGTH}
+     * @throws org.hatask.TaskRejectedException if the values are longer than {@link #MAX_LENGTH}
      */
     String capture(String taskName);
 
@@ -35,4 +41,19 @@ public interface CallerContext {
 
     /** Removes all values from the current thread, after every attempt. */
     void clear();
+
+    /** Returns a Mono that makes the call for each subscriber. During the call, {@link #capture} sees the subscriber's user. */
+    default Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+        return Mono.deferContextual(call);
+    }
+
+    /** Returns an executor whose threads have the current thread's user. Callbacks on the result of a call run there. */
+    default Executor withUser(Executor callbacks) {
+        return callbacks;
+    }
+
+    /** Returns the current thread's values that reactive code expects in the Reactor context. */
+    default Context reactorContext() {
+        return Context.empty();
+    }
 }

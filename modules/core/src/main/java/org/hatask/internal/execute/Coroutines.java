@@ -17,6 +17,7 @@ import kotlinx.coroutines.Dispatchers;
 import kotlinx.coroutines.Job;
 import kotlinx.coroutines.ThreadContextElementKt;
 import kotlinx.coroutines.reactor.MonoKt;
+import kotlinx.coroutines.reactor.ReactorContext;
 import org.hatask.TaskContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
@@ -25,6 +26,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
 
 /**
  * Connects Kotlin's {@code suspend} functions to the engine. This is the only class that needs Kotlin's libraries, so
@@ -105,9 +107,10 @@ public final class Coroutines {
     }
 
     /** Runs a task's function like {@link #run}, and returns the result in the form that the codec expects. */
-    static @Nullable Object runTask(TaskDefinition task, Method method, Object bean, @Nullable Object[] arguments)
+    static @Nullable Object runTask(
+            TaskDefinition task, Method method, Object bean, @Nullable Object[] arguments, Context reactorContext)
             throws InterruptedException, InvocationTargetException {
-        Object result = run(method, bean, arguments);
+        Object result = run(method, bean, arguments, new ReactorContext(reactorContext));
         if (task.resultType() == void.class) {
             return null;
         }
@@ -132,9 +135,15 @@ public final class Coroutines {
      */
     public static @Nullable Object run(Method method, Object bean, @Nullable Object[] arguments)
             throws InterruptedException, InvocationTargetException {
+        return run(method, bean, arguments, EmptyCoroutineContext.INSTANCE);
+    }
+
+    private static @Nullable Object run(
+            Method method, Object bean, @Nullable Object[] arguments, CoroutineContext context)
+            throws InterruptedException, InvocationTargetException {
         try {
             return BuildersKt.runBlocking(
-                    ThreadContextElementKt.asContextElement(TASK_CONTEXT, TASK_CONTEXT.get()),
+                    context.plus(ThreadContextElementKt.asContextElement(TASK_CONTEXT, TASK_CONTEXT.get())),
                     (scope, continuation) -> start(method, bean, arguments, continuation));
         } catch (InterruptedException e) {
             throw e;

@@ -113,13 +113,15 @@ final class MethodCaller {
         Object result = null;
         Throwable error = null;
         try {
-            if (!runningAttempt.isOnCallerThread()) {
-                if (!attempt.callerContext().isEmpty()) {
-                    callerContext.restore(attempt.callerContext());
+            result = TaskContext.callWith(runningAttempt, () -> {
+                if (!runningAttempt.isOnCallerThread()) {
+                    if (!attempt.callerContext().isEmpty()) {
+                        callerContext.restore(attempt.callerContext());
+                    }
+                    putLogContext(attempt);
                 }
-                putLogContext(attempt);
-            }
-            result = TaskContext.callWith(runningAttempt, body);
+                return body.call();
+            });
         } catch (Throwable e) {
             error = e;
         }

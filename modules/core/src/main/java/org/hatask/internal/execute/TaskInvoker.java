@@ -11,7 +11,6 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
-import reactor.util.context.Context;
 
 /**
  * Calls a task's method through the bean's proxy, so that transactions and other advice apply. That proxy also contains
@@ -21,10 +20,17 @@ import reactor.util.context.Context;
 public final class TaskInvoker {
 
     private final BeanFactory beans;
+    private final CallerContext callerContext;
     private final Map<String, Method> invocableMethods = new ConcurrentHashMap<>();
     private final ThreadLocal<@Nullable TaskDefinition> markedTask = new ThreadLocal<>();
 
+    /** Creates an invoker that adds no values of the caller to the Reactor context. */
     public TaskInvoker(BeanFactory beans) {
+        this(beans, CallerContext.NONE);
+    }
+
+    public TaskInvoker(BeanFactory beans, CallerContext callerContext) {
+        this.callerContext = callerContext;
         this.beans = beans;
     }
 
@@ -49,7 +55,7 @@ public final class TaskInvoker {
         markedTask.set(task);
         try {
             return task.isSuspending()
-                    ? Coroutines.runTask(task, method, bean, arguments)
+                    ? Coroutines.runTask(task, method, bean, arguments, callerContext.reactorContext())
                     : toFuture(method.invoke(bean, arguments));
         } catch (InvocationTargetException e) {
             if (e.getTargetException() instanceof Exception exception) {
@@ -64,10 +70,10 @@ public final class TaskInvoker {
         }
     }
 
-    private static @Nullable Object toFuture(@Nullable Object result) {
+    private @Nullable Object toFuture(@Nullable Object result) {
         // Reactor operators may call other tasks on any thread, so the Nesting depth goes into the Reactor context.
         return result instanceof Mono<?> mono
-                ? mono.contextWrite(Context.of(Nesting.class, Nesting.depthOfNextCall()))
+                ? mono.contextWrite(callerContext.reactorContext().put(Nesting.class, Nesting.depthOfNextCall()))
                         .toFuture()
                 : result;
     }

@@ -14,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingCall {
 
-    /** The header with the caller context that the application propagates. */
-    static final String CONTEXT = "ha-context";
-
     /** The header with the nesting depth of a call that a task makes, as a decimal number. */
     static final String DEPTH = "ha-depth";
 
@@ -99,14 +96,14 @@ final class PendingCall {
                 // Rounded up, so that the last millisecond still counts.
                 Math.floorDiv(remainingNanos + 999_999, 1_000_000L),
                 headers(traced),
-                arguments);
+                new CallBody(attempt.callerContext(), arguments).encode());
     }
 
     /** Returns the headers. The engine's own headers come first, because the encoder drops the last headers if there are too many. */
     private Map<String, String> headers(boolean traced) {
         Map<String, String> trace = traced ? attempt.trace().headers() : Map.of();
         boolean hasGroup = !attempt.task().group().isEmpty();
-        if (attempt.callerContext().isEmpty() && attempt.depth() == 0 && !hasGroup) {
+        if (attempt.depth() == 0 && !hasGroup) {
             return trace;
         }
         Map<String, String> headers = new LinkedHashMap<>();
@@ -115,9 +112,6 @@ final class PendingCall {
         }
         if (attempt.depth() > 0) {
             headers.put(DEPTH, Integer.toString(attempt.depth()));
-        }
-        if (!attempt.callerContext().isEmpty()) {
-            headers.put(CONTEXT, attempt.callerContext());
         }
         headers.putAll(trace);
         return headers;

@@ -89,6 +89,7 @@ public final class TaskReceiver {
         }
         long deadline =
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(call.remainingMillis(), MAX_TIMEOUT_MILLIS));
+        CallBody body = CallBody.decode(call.arguments());
         Attempt attempt = new Attempt(
                 task,
                 call.taskId(),
@@ -97,12 +98,12 @@ public final class TaskReceiver {
                 call.epoch(),
                 deadline,
                 callerNode,
-                call.headers().getOrDefault(PendingCall.CONTEXT, ""),
+                body.context(),
                 Trace.of(call.headers()),
                 depth(call));
         CompletableFuture<Outcome> running;
         try {
-            running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, call.arguments()));
+            running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, body.arguments()));
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
             running = CompletableFuture.failedFuture(e);

@@ -98,14 +98,19 @@ public final class PropagatedContext implements CallerContext {
     public String capture(String taskName) {
         ObjectNode values = null;
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
-            // TaskObservations propagates traces separately.
-            Object value = accessor.key().equals(ObservationThreadLocalAccessor.KEY) ? null : accessor.getValue();
+            Object value = isPropagatedSeparately(accessor) ? null : accessor.getValue();
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
                 put(values, String.valueOf(accessor.key()), value);
             }
         }
         return values == null || values.isEmpty() ? "" : toJson(taskName, values);
+    }
+
+    /** TaskObservations propagates traces, and UserContext propagates the user. */
+    private static boolean isPropagatedSeparately(ThreadLocalAccessor<?> accessor) {
+        return accessor.key().equals(ObservationThreadLocalAccessor.KEY)
+                || accessor.getClass().getName().startsWith("org.springframework.security.");
     }
 
     private void put(ObjectNode values, String key, Object value) {

@@ -34,7 +34,7 @@ public final class DurableSchedules implements HaSchedules {
             throw new IllegalArgumentException(
                     "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
         }
-        DurableTasks.CheckedCall call = tasks.checkCall(task, arguments);
+        DurableTasks.CheckedCall call = tasks.checkScheduledCall(task, arguments);
         return write(
                 "schedule '" + id + "' of task " + task,
                 schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),

@@ -29,6 +29,7 @@ import org.hatask.TaskSubmission;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.dispatch.DurableCalls;
+import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.CodecException;
@@ -64,6 +65,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     private final ArgumentCodec codec;
     private final TaskManager manager;
     private final CallerContext callerContext;
+    private final SubmissionCheck submissionCheck;
 
     /**
      * Creates the facade.
@@ -76,12 +78,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             ClusterState cluster,
             ArgumentCodec codec,
             TaskManager manager,
-            CallerContext callerContext) {
+            CallerContext callerContext,
+            SubmissionCheck submissionCheck) {
         this.registry = registry;
         this.cluster = cluster;
         this.codec = codec;
         this.manager = manager;
         this.callerContext = callerContext;
+        this.submissionCheck = submissionCheck;
     }
 
     @Override
@@ -134,7 +138,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     record CheckedCall(TaskDefinition task, String arguments) {}
 
     /**
-     * Validates a call by task name, and serializes its arguments.
+     * Validates and authorizes a call by task name, and serializes its arguments.
      *
      * @throws IllegalArgumentException if this node has no such durable task, or the arguments do not match its parameters
      */
@@ -156,14 +160,24 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");
         }
         @Nullable Object[] widened = ArgumentWidening.widen(definition, arguments);
+        String serialized;
         try {
-            return new CheckedCall(definition, serializeArguments(definition, widened));
+            serialized = serializeArguments(definition, widened);
         } catch (TaskArgumentException e) {
             throw new IllegalArgumentException(
                     ArgumentWidening.describeMismatch(definition, widened)
                             .orElseGet(() -> String.valueOf(e.getMessage())),
                     e);
         }
+        submissionCheck.requirePassed(definition, widened);
+        return new CheckedCall(definition, serialized);
+    }
+
+    /** Works like {@link #checkCall}, for a call that a schedule will make. */
+    CheckedCall checkScheduledCall(String task, @Nullable Object[] arguments) {
+        requireArgument(task, "name of the task");
+        registry.get().find(task).ifPresent(submissionCheck::requireSchedulable);
+        return checkCall(task, arguments);
     }
 
     /** Rejects null. The application may be compiled without a null checker. */

@@ -1,0 +1,139 @@
+package com.example.accounts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.hatask.HaTask;
+import org.hatask.WithoutLogin;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.authentication.AuthenticationCredentialsNotFoundException;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
+import org.springframework.security.core.context.SecurityContext;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.security.core.context.SecurityContextImpl;
+
+/** Tests the settings that decide whether a task has a user, and the rules that are refused if it has none. */
+class UserSettingsTest {
+
+    private static final String OFF = "ha.security.propagate-user=false";
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableMethodSecurity
+    static class Secured {}
+
+    static class Guarded {
+        @HaTask
+        @PreAuthorize("hasRole('ADMIN')")
+        public String run() {
+            return "done";
+        }
+    }
+
+    static class Open {
+        @HaTask
+        public boolean hasUser() {
+            return SecurityContextHolder.getContext().getAuthentication() != null;
+        }
+    }
+
+    @PreAuthorize("hasRole('ADMIN')")
+    static class Nightly {
+        @HaTask
+        @Scheduled(cron = "0 0 3 * * *")
+        public void run() {}
+    }
+
+    static class PermittedNightly extends Nightly {
+        @Override
+        @PreAuthorize("permitAll()")
+        public void run() {}
+    }
+
+    static class OwnHolder implements SecurityContextHolderStrategy {
+
+        private final ThreadLocal<SecurityContext> context = ThreadLocal.withInitial(SecurityContextImpl::new);
+
+        @Override
+        public void clearContext() {
+            context.remove();
+        }
+
+        @Override
+        public SecurityContext getContext() {
+            return context.get();
+        }
+
+        @Override
+        public void setContext(SecurityContext value) {
+            context.set(value);
+        }
+
+        @Override
+        public SecurityContext createEmptyContext() {
+            return new SecurityContextImpl();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {}
+
+    private static ConfigurableApplicationContext start(String property, Class<?>... beans) {
+        return new SpringApplicationBuilder(Application.class)
+                .sources(beans)
+                .web(WebApplicationType.NONE)
+                .properties("ha.enabled=false", "spring.main.banner-mode=off", property)
+                .run();
+    }
+
+    @AfterEach
+    void logOut() {
+        SecurityContextHolder.clearContext();
+    }
+
+    @Test
+    void aHolderBeanIsReadAndWritten() {
+        try (var context = start("ha.executor.threads=1", Secured.class, Guarded.class, OwnHolder.class)) {
+            OwnHolder holder = context.getBean(OwnHolder.class);
+            holder.getContext().setAuthentication(new TestingAuthenticationToken("ann", "", "ROLE_ADMIN"));
+            assertThat(context.getBean(Guarded.class).run()).isEqualTo("done");
+
+            holder.clearContext();
+            assertThatThrownBy(context.getBean(Guarded.class)::run)
+                    .isInstanceOf(AuthenticationCredentialsNotFoundException.class);
+        }
+    }
+
+    @Test
+    void thePropertySwitchesTheUserOffAndRulesThatNeedNoUserStay() {
+        try (var context = start(OFF, Secured.class, Open.class, PermittedNightly.class)) {
+            SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("ann", ""));
+
+            assertThat(context.getBean(Open.class).hasUser()).isFalse();
+        }
+    }
+
+    @Test
+    void aRuleThatCanNeverPassIsRefusedAtStartup() {
+        assertThatThrownBy(() -> start(OFF, Secured.class, Guarded.class))
+                .hasMessageContaining("has @PreAuthorize, but ha.security.propagate-user is false");
+        assertThatThrownBy(() -> start("ha.security.propagate-user=true", Secured.class, Nightly.class))
+                .hasMessageContaining("has @Scheduled and @PreAuthorize");
+    }
+
+    @Test
+    void aRuleWithoutMethodSecurityIsIgnored() {
+        try (var context = start(OFF, Guarded.class, Nightly.class)) {
+            assertThat(context.getBean(Guarded.class).run()).isEqualTo("done");
+        }
+    }
+}
