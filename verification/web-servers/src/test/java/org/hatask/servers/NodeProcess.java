@@ -57,6 +57,7 @@ final class NodeProcess implements AutoCloseable {
                         "--spring.mvc.servlet.path=/api",
                         "--spring.webflux.base-path=/desk",
                         "--ha.node.id=" + kind.id(),
+                        "--ha.node.accepts-tasks=" + kind.isServer(),
                         "--ha.security.key=" + KEY,
                         "--ha.console.enabled=true",
                         // Otherwise a node that has not warmed up may get no calls for half a minute.

@@ -42,15 +42,18 @@ public final class MissingLinks {
         if (uncallable.isEmpty() || self.state() == NodeState.DRAINING) {
             return null;
         }
-        List<String> blocked = tasks.stream()
+        List<TaskDefinition> blocked = tasks.stream()
                 .filter(task -> !task.isDurable() && !task.scheduled() && task.offRole() == OffRole.FORWARD)
                 .filter(task -> isBlocked(view, task, uncallable))
-                .map(TaskDefinition::name)
-                .sorted()
                 .toList();
-        return blocked.isEmpty()
-                ? null
-                : new BlockedCalls(blocked, self.links() == NodeLinks.NONE, describe(self, uncallable), remedy(self));
+        if (blocked.isEmpty()) {
+            return null;
+        }
+        return new BlockedCalls(
+                blocked.stream().map(TaskDefinition::name).sorted().toList(),
+                self.links() == NodeLinks.NONE,
+                describe(self, uncallable),
+                remedy(self, blocked.stream().allMatch(task -> isPartitioned(view, task.group()))));
     }
 
     private static boolean isBlocked(ClusterView view, TaskDefinition task, List<Node> uncallable) {
@@ -86,7 +89,7 @@ public final class MissingLinks {
                                 : "is not the master of " + partition
                         : "is " + self.state();
         return Optional.of("Node " + self.id() + " " + ownState + ", and cannot send the call to another node: "
-                + describe(self, candidates) + ". " + remedy(self) + ".");
+                + describe(self, candidates) + ". " + remedy(self, isPartitioned(view, task.group())) + ".");
     }
 
     private static boolean mayGetNodeSoon(ClusterView view, TaskDefinition task, Partition partition, boolean elected) {
@@ -120,11 +123,19 @@ public final class MissingLinks {
     }
 
     /** Returns the remedy for calls that fail for lack of links, as a sentence without the period. */
-    static String remedy(Node self) {
-        return "Declare the task with delivery = DURABLE, which needs no links, or "
+    static String remedy(Node self, boolean partitioned) {
+        // A task of a partitioned group cannot be durable.
+        return (partitioned
+                        ? "Call a task with a key only where HaCluster.isMaster(group, key) is true, or "
+                        : "Declare the task with delivery = DURABLE, which needs no links, or ")
                 + (self.links() == NodeLinks.NONE
                         ? "set ha.link.enabled=true and ha.security.key on all nodes"
                         : "give a node of that role a web server and ha.link.enabled=true");
+    }
+
+    /** Returns whether the group has several partitions. The empty group stands for the cluster. */
+    static boolean isPartitioned(ClusterView view, String group) {
+        return view.assignment().groups().getOrDefault(group, List.of()).size() > 1;
     }
 
     /**

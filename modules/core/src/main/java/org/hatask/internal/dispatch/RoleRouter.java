@@ -138,7 +138,7 @@ public final class RoleRouter {
         List<Node> candidates = candidates(view, role, partition);
         if (!candidates.isEmpty() && candidates.stream().noneMatch(view.self()::canCall)) {
             return "The call cannot be sent: " + MissingLinks.describe(view.self(), candidates) + ". "
-                    + MissingLinks.remedy(view.self()) + ".";
+                    + MissingLinks.remedy(view.self(), MissingLinks.isPartitioned(view, partition.group())) + ".";
         }
         String members = view.members().stream()
                 .map(node -> node.id() + " " + (view.isMaster(node) ? "(master, " : "(worker, ")
