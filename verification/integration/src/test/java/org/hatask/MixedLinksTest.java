@@ -86,7 +86,8 @@ class MixedLinksTest {
                 nodes.start(id, links);
                 assertThat(desk(id).storedGroup().join()).isIn("n1", "n2");
                 assertThat(desk(id).any()).isIn("n1", "n2");
-                await().until(() -> status(nodes.node(id)).path("level").asText().matches("OK|DEGRADED"));
+                await().until(() ->
+                        status(nodes.node(id)).path("level").asText().matches("OK|DEGRADED"));
             }
         }
         nodes.awaitAgreement();

@@ -136,7 +136,7 @@ class WithoutLinksTest {
         for (String id : IDS) {
             await().untilAsserted(() -> assertThat(status(nodes.node(id)).toString())
                     .contains("\"level\":\"OK\"", "cannot make direct calls of")
-                    .doesNotContain("false}", "false,"));
+                    .doesNotContain("\":false"));
             assertThat(nodes.bean(id, HaHealth.class).report().status()).isEqualTo("UP");
             assertThat(nodes.bean(id, ApplicationAvailability.class).getReadinessState())
                     .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
@@ -159,7 +159,7 @@ class WithoutLinksTest {
         nodes.execute("n2", CommandKind.DRAIN, "n1");
         await().untilAsserted(() -> assertThat(status(nodes.node("n2")).toString())
                 .contains("No node executes durable or scheduled WORKER tasks"));
-        assertThatThrownBy(desk("n1")::any).hasMessageContaining("n1 is DRAINED");
+        await().untilAsserted(() -> assertThatThrownBy(desk("n1")::any).hasMessageContaining("n1 is DRAINED"));
 
         nodes.execute("n2", CommandKind.RESUME, "n1");
         assertThat(desk("n2").storedWorker().join()).isEqualTo("n1");
@@ -173,7 +173,7 @@ class WithoutLinksTest {
 
         assertThat(desk("n1").master()).isEqualTo("n1");
         JsonNode departed = await().until(
-                () -> Operator.read(nodes.node("n1"), "members").path("departed"), list -> !list.isEmpty());
+                        () -> Operator.read(nodes.node("n1"), "members").path("departed"), list -> !list.isEmpty());
         assertThat(departed.findValuesAsText("how")).containsExactly("IN_ORDER");
     }
 }

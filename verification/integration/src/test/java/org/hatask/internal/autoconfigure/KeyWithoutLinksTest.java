@@ -17,7 +17,9 @@ class KeyWithoutLinksTest {
                         Map.of("ha.coordination.type", coordination, "ha.link.enabled", linksEnabled)))
                 .bindOrCreate("ha", HaProperties.class);
         return ClusterKeyLookup.find(
-                properties, DatabaseAddress.of("jdbc:postgresql://192.0.2.1/shop").endpoint(false), listens);
+                properties,
+                DatabaseAddress.of("jdbc:postgresql://192.0.2.1/shop").endpoint(false),
+                listens);
     }
 
     @Test
