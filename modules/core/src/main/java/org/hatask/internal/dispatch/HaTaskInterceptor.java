@@ -28,6 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
@@ -247,6 +248,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                         ? AopUtils.getTargetClass(proxyInvocation.getProxy())
                         : null;
         TaskDefinition task = tasks.get(AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
+        if (task == null) {
+            // Since Kotlin 2.2, a class inherits a default method through a bridge method, which is then the task.
+            task = tasks.get(ClassUtils.getMostSpecificMethod(invocation.getMethod(), type));
+        }
         // The target of a repository proxy may be a class that does not implement the repository's interface.
         return task != null ? task : tasks.get(invocation.getMethod());
     }

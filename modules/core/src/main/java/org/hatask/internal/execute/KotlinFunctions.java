@@ -21,10 +21,12 @@ import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.SpringAsmInfo;
+import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 import reactor.core.publisher.Mono;
 
 /**
@@ -91,6 +93,24 @@ public final class KotlinFunctions {
                                 && other.getParameterCount() > method.getParameterCount() + 3);
     }
 
+    /** Returns whether the method is the getter or setter of a stored property, such as an injected bean. */
+    static boolean isPropertyAccessor(Method method) {
+        if (!KotlinDetector.isKotlinType(method.getDeclaringClass())) {
+            return false;
+        }
+        String name = name(method);
+        return Arrays.stream(method.getDeclaringClass().getDeclaredFields())
+                .map(field -> field.getName().replace("$delegate", ""))
+                .anyMatch(property -> {
+                    // The accessors of isOpen are isOpen and setOpen.
+                    boolean isFlag = property.matches("is\\P{Ll}.*");
+                    String suffix = isFlag ? property.substring(2) : StringUtils.capitalize(property);
+                    return method.getParameterCount() == 0
+                            ? name.equals((isFlag ? "is" : "get") + suffix)
+                            : method.getParameterCount() == 1 && name.equals("set" + suffix);
+                });
+    }
+
     /** Returns the content of a value class if the parameter is compiled to that content, and otherwise the argument. */
     public static @Nullable Object unbox(@Nullable Object argument, Class<?> parameter) {
         Method unbox = argument == null || parameter == argument.getClass()
@@ -123,6 +143,13 @@ public final class KotlinFunctions {
                     "Apply the compiler plugin kotlin-spring (all-open) and annotate the class with @Component or"
                             + " @Service, or declare the class and all its functions 'open'.");
         }
+        if (hasBypassingBridge(method)) {
+            throw new InvalidTaskException(
+                    where + " implements a generic function with a value class. Spring cannot relate the two compiled"
+                            + " methods, so calls through the supertype would not be dispatched.",
+                    "Use a data class or the underlying type as the type argument, or move @HaTask to a function of"
+                            + " another bean that overrides nothing.");
+        }
         Class<?> result = ResolvableType.forType(returnType(method)).toClass();
         List<String> supertypes = ClassUtils.getAllInterfacesForClassAsSet(result).stream()
                 .map(Class::getName)
@@ -147,6 +174,20 @@ public final class KotlinFunctions {
                     where + " has offRole = SKIP, so a skipped call returns null, but its result type is not nullable.",
                     "Make the result type nullable, return Unit, or use offRole = REJECT.");
         }
+    }
+
+    /** Spring finds the target of a bridge method by its name, which fails if only the target's name has a hash. */
+    private static boolean hasBypassingBridge(Method method) {
+        return Arrays.stream(method.getDeclaringClass().getDeclaredMethods())
+                .filter(other ->
+                        !other.getName().equals(method.getName()) && name(other).equals(name(method)))
+                .filter(other -> other.getParameterCount() == method.getParameterCount())
+                .anyMatch(other -> isUnresolvedBridge(other) || isUnresolvedBridge(method) && isSuspending(method));
+    }
+
+    private static boolean isUnresolvedBridge(Method method) {
+        return method.isBridge()
+                && BridgeMethodResolver.findBridgedMethod(method).equals(method);
     }
 
     private static void requireLibrary(String where, String className, String artifact) {

@@ -178,6 +178,7 @@ public final class TaskDefinitionFactory {
         return Modifier.isPublic(method.getModifiers())
                 && !Modifier.isStatic(method.getModifiers())
                 && !ReflectionUtils.isObjectMethod(method)
+                && !KotlinFunctions.isPropertyAccessor(method)
                 && !isFrameworkType(method.getDeclaringClass())
                 && CONTAINER_CALLBACKS.stream().noneMatch(name -> AnnotatedElementUtils.isAnnotated(method, name))
                 && Arrays.stream(ClassUtils.getAllInterfacesForClass(method.getDeclaringClass()))
