@@ -461,7 +461,7 @@
     <profile>
       <!--
         The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with:
-        mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2'
+        mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2,!:kotlin-app-3.5,!:kotlin-app-4.2'
       -->
       <id>format</id>
       <activation>

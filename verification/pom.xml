@@ -27,6 +27,8 @@
     <module>user-app/4.2</module>
     <module>user-app/database-only/3.5</module>
     <module>user-app/database-only/4.2</module>
+    <module>user-app/kotlin/3.5</module>
+    <module>user-app/kotlin/4.2</module>
     <module>boot-versions</module>
     <module>web-servers-boot4</module>
     <module>web-servers</module>

@@ -27,7 +27,7 @@ import java.lang.annotation.Target;
  *
  * <p><b>Values.</b> Mutable arguments and results are copied field by field, even if the calling node executes the task. The caller
  * therefore does not see changes that the method makes to an argument. The method may return a value, {@code void}, a
- * {@link java.util.concurrent.CompletableFuture} or Reactor's {@code Mono}.
+ * {@link java.util.concurrent.CompletableFuture} or Reactor's {@code Mono}, or be a Kotlin {@code suspend} function.
  *
  * <p><b>Threads.</b> A direct call blocks the caller until the task has finished, unless the method returns a future or a
  * {@code Mono}. The method does not share the caller's transaction or security context. Several calls may run at the same time.
@@ -168,7 +168,7 @@ public @interface HaTask {
 
     /**
      * Determines whether a call is stored, so that it survives the loss of the calling node. By default a call is not stored. With
-     * {@link Delivery#DURABLE}, the method must return {@code void} or a {@link java.util.concurrent.CompletableFuture}.
+     * {@link Delivery#DURABLE}, the method must return {@code void} or a {@link java.util.concurrent.CompletableFuture}, or be a Kotlin {@code suspend} function.
      *
      * <pre>
      * &#64;HaTask(delivery = Delivery.DURABLE)
