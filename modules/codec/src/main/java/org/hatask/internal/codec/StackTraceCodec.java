@@ -78,6 +78,9 @@ final class StackTraceCodec {
      * exception.
      */
     static void appendCallerFrames(Throwable error) throws ValueCodecException {
+        if (KotlinObjectShape.of(error.getClass()) != null) {
+            return; // The trace of this shared instance would grow with every call.
+        }
         StackTraceElement[] localFrames = new Throwable().getStackTrace();
         int firstCallerFrame = 0;
         while (firstCallerFrame < localFrames.length && isEngine(localFrames[firstCallerFrame].getClassName())) {

@@ -166,7 +166,9 @@ class KotlinClusterTest {
     fun `exceptions are not wrapped`() = withCatalog {
         assertThrows<IOException> { read() }
         assertThrows<NotImplementedError> { fail(NotImplementedError()) }
+        val frames = Closed.stackTrace.toList()
         assertThat(assertThrows<Closed> { fail(Closed) }).isSameAs(Closed)
+        same(Closed.stackTrace.toList(), frames)
         val overdue = assertThrows<Overdue> { fail(Overdue(emptyList(), 2 to "EUR")) }
         same(overdue.books to overdue.fee, emptyList<Book>() to (2 to "EUR"))
     }
