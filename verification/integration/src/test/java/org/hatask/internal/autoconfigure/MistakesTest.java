@@ -48,6 +48,7 @@ class MistakesTest {
             Map.entry("ha.jdbc.initialize-schema", "sometimes"),
             Map.entry("ha.node.host", "a b"),
             Map.entry("ha.node.id", "a/b"),
+            Map.entry("ha.node.scheme", "ftp"),
             Map.entry("ha.security.accepted-keys", "secret"),
             Map.entry("ha.security.key", "secret"),
             Map.entry("ha.standby", "hot"),
