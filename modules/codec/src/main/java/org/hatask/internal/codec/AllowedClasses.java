@@ -63,10 +63,16 @@ final class AllowedClasses {
             "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationFieldError",
             "org.springframework.validation.beanvalidation.SpringValidatorAdapter$ViolationObjectError");
 
+    /** The pages that MyBatis plugins return where a method declares only {@code List} or {@code IPage}. */
+    private static final Set<String> LIBRARY_PAGES = Set.of(
+            "com.github.pagehelper.Page",
+            "com.baomidou.mybatisplus.extension.plugins.pagination.Page",
+            "com.baomidou.mybatisplus.extension.plugins.pagination.PageDTO");
+
     private enum ClassCategory {
         JDK,
         APPLICATION,
-        /** Declared by the signature, a subtype of such a class in the same package, or a JSON tree. */
+        /** Declared by the signature, a subtype of such a class in the same package, a page or a JSON tree. */
         SIGNATURE,
         /** Listed in {@link #LIBRARY_VALUES}. */
         LIBRARY_VALUE,
@@ -191,6 +197,7 @@ final class AllowedClasses {
                 || signatureByPackage.containsKey(packageName)
                 || declared.getPackageName().equals(packageName)
                 || isLibraryValue(name)
+                || LIBRARY_PAGES.contains(name)
                 || KotlinTypes.isValue(name)
                 || JsonNodeShape.isTree(name);
     }
@@ -216,7 +223,7 @@ final class AllowedClasses {
         if (isLibraryValue(type.getName())) {
             return isSubtype ? ClassCategory.LIBRARY_VALUE_OF_SIGNATURE : ClassCategory.LIBRARY_VALUE;
         }
-        if (declared.contains(type) || JsonNodeShape.isTree(type.getName())) {
+        if (declared.contains(type) || LIBRARY_PAGES.contains(type.getName()) || JsonNodeShape.isTree(type.getName())) {
             return ClassCategory.SIGNATURE;
         }
         if (isThrowable(type)) {

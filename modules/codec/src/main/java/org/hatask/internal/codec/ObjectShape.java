@@ -85,6 +85,9 @@ final class ObjectShape extends Shape {
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
+        if (value.getClass() != type() && MyBatisProxies.isProxy(value.getClass())) {
+            MyBatisProxies.load(value, fields);
+        }
         if (inheritedContainer != null) {
             out.json().writeFieldName(ITEMS);
             inheritedContainer.write(out, value);

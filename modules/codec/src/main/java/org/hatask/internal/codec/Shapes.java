@@ -86,6 +86,9 @@ final class Shapes {
         if (NamedBytes.replaces(type)) {
             return position.shape(ByteArrayResource.class);
         }
+        if (MyBatisProxies.isProxy(type)) {
+            return position.shape(type.getSuperclass());
+        }
         if (type.isArray()) {
             return new ArrayShape(type, position(component(position.declared(), type)));
         }

@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
 
 /**
@@ -11,6 +12,13 @@ public interface CallerCheck {
 
     /** Checks the state of the current thread, which is about to call the task. */
     void beforeCall(TaskDefinition task);
+
+    /**
+     * Runs on the same thread after the dispatcher has returned or thrown, unless the task is durable.
+     *
+     * @param result the result, which is a future for an asynchronous task; null unless {@code returned}
+     */
+    default void afterCall(TaskDefinition task, boolean returned, @Nullable Object result) {}
 
     /** Checks the Reactor context of a subscriber to the task's result. */
     default void beforeSubscription(TaskDefinition task, ContextView context) {}

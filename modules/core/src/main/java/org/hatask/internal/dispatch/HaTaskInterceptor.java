@@ -198,9 +198,19 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task.isDurable()) {
             return services.durable().call(task, arguments(task, invocation), FiringProcessor.consumeFiring(task));
         }
-        return task.async()
-                ? services.dispatcher().callAsync(task, arguments(task, invocation))
-                : services.dispatcher().call(task, arguments(task, invocation));
+        Object result = null;
+        boolean returned = false;
+        try {
+            result = task.async()
+                    ? services.dispatcher().callAsync(task, arguments(task, invocation))
+                    : services.dispatcher().call(task, arguments(task, invocation));
+            returned = true;
+            return result;
+        } finally {
+            for (CallerCheck check : services.checks()) {
+                check.afterCall(task, returned, result);
+            }
+        }
     }
 
     /** Returns whether the application has passed the call to a Spring scheduler itself, without {@code @Scheduled}. */

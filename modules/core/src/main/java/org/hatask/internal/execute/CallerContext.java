@@ -36,7 +36,7 @@ public interface CallerContext {
      */
     String capture(String taskName);
 
-    /** Sets the captured values on the current thread, before an attempt. */
+    /** Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current. */
     void restore(String captured);
 
     /** Removes all values from the current thread, after every attempt. */

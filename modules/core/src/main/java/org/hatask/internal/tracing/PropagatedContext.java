@@ -14,15 +14,20 @@ import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
+import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.TaskRejectedException;
+import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.codec.ValueCodecException;
 import org.hatask.internal.execute.CallerContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context
  * propagation, such as a tenant. A task runs on another thread or node than its caller, so the values are copied as
- * JSON. Only values of simple JDK types are supported, so a sender cannot choose the class to deserialize. Thread-safe.
+ * JSON. Values of simple JDK types, collections and the application's own classes are supported, so a sender cannot
+ * choose any other class to deserialize. Thread-safe.
  */
 public final class PropagatedContext implements CallerContext {
 
@@ -86,11 +92,23 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
+    /** Takes the place of a {@link ValueKind} for a value that is serialized by its fields. */
+    private static final String STATE = "STATE";
+
     private final ContextRegistry registry;
+    private final StateFormat.Values stateFormat;
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
     private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
+    /** Creates a context for an application without classes of its own. */
     public PropagatedContext(ContextRegistry registry) {
+        this(registry, List.of(), PropagatedContext.class.getClassLoader());
+    }
+
+    /** @param packages the application's packages, whose classes are allowed as values */
+    public PropagatedContext(ContextRegistry registry, Collection<String> packages, ClassLoader loader) {
+        this.stateFormat =
+                new StateFormat(MAX_LENGTH, packages).values(Map.of("value", Object.class), loader, List.of());
         this.registry = registry;
     }
 
@@ -101,7 +119,7 @@ public final class PropagatedContext implements CallerContext {
             Object value = isPropagatedSeparately(accessor) ? null : accessor.getValue();
             if (value != null) {
                 values = values == null ? JSON.createObjectNode() : values;
-                put(values, String.valueOf(accessor.key()), value);
+                put(taskName, values, String.valueOf(accessor.key()), value);
             }
         }
         return values == null || values.isEmpty() ? "" : toJson(taskName, values);
@@ -113,16 +131,31 @@ public final class PropagatedContext implements CallerContext {
                 || accessor.getClass().getName().startsWith("org.springframework.security.");
     }
 
-    private void put(ObjectNode values, String key, Object value) {
+    private void put(String taskName, ObjectNode values, String key, Object value) {
         ValueKind kind = ValueKind.of(value);
         if (kind != null) {
             values.putObject(key).set(kind.name(), JSON.valueToTree(value));
-        } else if (loggedUnsupportedKeys.add(key)) {
-            log.info(
-                    "The context value '{}' is not propagated to tasks, because its type {} is not supported."
-                            + " Register an accessor that returns a string, number, date, locale or map of strings",
+            return;
+        }
+        String problem = "the type " + value.getClass().getName() + " is not supported";
+        if (value instanceof Collection
+                || value instanceof Map
+                || !value.getClass().getName().startsWith("java.")) {
+            try {
+                String state = new String(stateFormat.write(value), StandardCharsets.UTF_8);
+                values.putObject(key).put(STATE, state);
+                return;
+            } catch (ValueCodecException e) {
+                problem = String.valueOf(e.getMessage());
+            }
+        }
+        if (loggedUnsupportedKeys.add(key + " " + taskName)) {
+            log.warn(
+                    "Task {} runs without the context value '{}': {}. Register an accessor that returns a string, number,"
+                            + " date, locale or a small object of the application's own classes",
+                    taskName,
                     key,
-                    value.getClass().getName());
+                    problem);
         }
     }
 
@@ -194,21 +227,24 @@ public final class PropagatedContext implements CallerContext {
         }
     }
 
-    private static void set(ThreadLocalAccessor<?> accessor, JsonNode valueByKind) {
+    private void set(ThreadLocalAccessor<?> accessor, JsonNode valueByKind) {
         for (Map.Entry<String, JsonNode> field : valueByKind.properties()) {
             set(accessor, field.getKey(), field.getValue());
         }
     }
 
     @SuppressWarnings("unchecked")
-    private static <V> void set(ThreadLocalAccessor<V> accessor, String kind, JsonNode json) {
+    private <V> void set(ThreadLocalAccessor<V> accessor, String kind, JsonNode json) {
         try {
-            Object value = JSON.treeToValue(json, ValueKind.valueOf(kind).type);
-            if (value == null || ValueKind.of(value) == null) {
+            boolean isState = kind.equals(STATE);
+            Object value = isState
+                    ? stateFormat.read(json.asText().getBytes(StandardCharsets.UTF_8), null)[0]
+                    : JSON.treeToValue(json, ValueKind.valueOf(kind).type);
+            if (value == null || !isState && ValueKind.of(value) == null) {
                 throw new IllegalArgumentException();
             }
             accessor.setValue((V) value);
-        } catch (JsonProcessingException | RuntimeException e) {
+        } catch (JsonProcessingException | ValueCodecException | RuntimeException e) {
             // Log only the type of the exception, because its message could contain the value.
             log.warn(
                     "The caller's context value '{}' cannot be restored ({}); the task runs without it."

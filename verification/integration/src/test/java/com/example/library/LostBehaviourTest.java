@@ -1,0 +1,320 @@
+package com.example.library;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.context.ContextRegistry;
+import java.text.SimpleDateFormat;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.Delivery;
+import org.hatask.EngineAlone;
+import org.hatask.HaTask;
+import org.hatask.support.EachGeneration;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheConfig;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.Caching;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cache.support.CompositeCacheManager;
+import org.springframework.cache.support.SimpleCacheManager;
+import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
+import org.springframework.context.MessageSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.i18n.LocaleContextHolder;
+import org.springframework.context.support.StaticMessageSource;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
+
+/** Checks the warnings about behaviour that a method loses as a task. Every task runs on another node than its caller. */
+@HaClusterTest(nodes = 0, classes = LostBehaviourTest.Application.class)
+@ExtendWith(OutputCaptureExtension.class)
+@EachGeneration
+class LostBehaviourTest {
+
+    static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+    static final ThreadLocal<String> SOURCE = ThreadLocal.withInitial(() -> "primary");
+    static final ThreadLocal<Reader> READER = new ThreadLocal<>();
+    static final AtomicInteger FORMATS = new AtomicInteger();
+    static final ThreadLocal<SimpleDateFormat> FORMAT = ThreadLocal.withInitial(() -> {
+        FORMATS.incrementAndGet();
+        return new SimpleDateFormat();
+    });
+
+    private static Desk desk;
+    private static String startupLog;
+
+    record Reader(long id, List<String> roles) {}
+
+    /** Like the maps of Hazelcast and Redisson, this is a {@code ConcurrentMap} of another library. */
+    static class GridMap extends ConcurrentHashMap<Object, Object> {}
+
+    @CacheConfig(cacheNames = "titles")
+    interface Titles {
+        @Cacheable
+        String title(int id);
+    }
+
+    static class Shelves {
+        @Cacheable("shelves")
+        public String shelf(int id) {
+            return "A";
+        }
+    }
+
+    @HaTask
+    static class Desk implements Titles {
+
+        private final Shelves shelves;
+
+        Desk(Shelves shelves) {
+            this.shelves = shelves;
+        }
+
+        @Override
+        public String title(int id) {
+            return "Emma";
+        }
+
+        @Caching(put = @CachePut("titles"), evict = @CacheEvict("lists"))
+        public String rename(int id) {
+            return "Emma";
+        }
+
+        @Cacheable("grid")
+        public String shared(int id) {
+            return "Emma";
+        }
+
+        public String locate(int id) {
+            return shelves.shelf(id);
+        }
+
+        public void fill(List<String> basket, boolean really) {
+            if (really) {
+                basket.add("Emma");
+            }
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<Void> fillLater(List<String> basket) {
+            basket.add("Emma");
+            return CompletableFuture.completedFuture(null);
+        }
+
+        public void lend() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void remind() {}
+
+        public Mono<String> reserve() {
+            return Mono.just("reserved");
+        }
+
+        public Reader reader() {
+            return READER.get();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @AutoConfigurationPackage
+    @EnableCaching(proxyTargetClass = true)
+    static class Application {
+
+        @Bean
+        Shelves shelves() {
+            return new Shelves();
+        }
+
+        @Bean
+        Desk desk(Shelves shelves) {
+            return new Desk(shelves);
+        }
+
+        @Bean
+        CacheManager cacheManager() {
+            SimpleCacheManager grid = new SimpleCacheManager();
+            grid.setCaches(List.of(new ConcurrentMapCache("grid", new GridMap(), true)));
+            grid.initializeCaches();
+            return new TransactionAwareCacheManagerProxy(
+                    new CompositeCacheManager(grid, new ConcurrentMapCacheManager()));
+        }
+
+        @Bean
+        MessageSource messageSource() {
+            return new StaticMessageSource();
+        }
+    }
+
+    /** Has no resource, because only the state that Spring keeps for a reactive transaction matters here. */
+    static class ReactiveTransactions extends AbstractReactiveTransactionManager {
+
+        @Override
+        protected Object doGetTransaction(TransactionSynchronizationManager manager) {
+            return new Object();
+        }
+
+        @Override
+        protected Mono<Void> doBegin(TransactionSynchronizationManager manager, Object tx, TransactionDefinition how) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doCommit(TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doRollback(TransactionSynchronizationManager manager, GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
+    }
+
+    @BeforeAll
+    static void start(HaTestCluster cluster, CapturedOutput output) {
+        cluster.add("caller", "ha.node.accepts-tasks=false");
+        startupLog = output.toString();
+        cluster.add("executor");
+        desk = cluster.node("caller").bean(Desk.class);
+    }
+
+    @Test
+    void anInProcessCacheOfATaskIsReportedAtStartup(CapturedOutput output) {
+        assertThat(startupLog)
+                .containsOnlyOnce("Task desk.title uses the in-process cache titles")
+                .containsOnlyOnce("Task desk.rename uses the in-process cache lists, titles");
+        int before = output.length();
+
+        desk.title(1);
+        desk.shared(1);
+
+        assertThat(output.toString().substring(before)).doesNotContain("in-process cache");
+        assertThat(output).doesNotContain("Task desk.shared");
+    }
+
+    @Test
+    void anInProcessCacheOfAnotherBeanIsReportedWhenATaskUsesIt(CapturedOutput output) {
+        desk.locate(1);
+        desk.locate(2);
+
+        assertThat(output.toString())
+                .containsOnlyOnce("Task desk.locate uses the in-process cache shelves in Shelves.shelf");
+    }
+
+    @Test
+    void aChangedArgumentIsReportedForRemoteAndDurableTasks(CapturedOutput output) throws Exception {
+        desk.fill(new ArrayList<>(), false);
+        assertThat(output).doesNotContain("Task desk.fill modifies");
+
+        desk.fill(new ArrayList<>(), true);
+        desk.fillLater(new ArrayList<>()).get(60, TimeUnit.SECONDS);
+
+        assertThat(output)
+                .contains("Task desk.fill modifies its argument", "Task desk.fillLater modifies its argument");
+    }
+
+    @Test
+    void onlyADirectCallInsideAWritingTransactionIsReported(CapturedOutput output) {
+        var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
+        org.hatask.internal.durable.Transaction.postProcessor().postProcessBeforeInitialization(manager, "manager");
+        TransactionTemplate writing = new TransactionTemplate(manager);
+        TransactionTemplate reading = new TransactionTemplate(manager);
+        reading.setReadOnly(true);
+
+        reading.executeWithoutResult(status -> desk.lend());
+        writing.executeWithoutResult(status -> {
+            desk.remind();
+            org.springframework.transaction.support.TransactionSynchronizationManager.registerSynchronization(
+                    new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            desk.lend();
+                        }
+                    });
+        });
+        assertThat(output).doesNotContain("Task desk.lend is called inside", "Task desk.remind is called inside");
+
+        writing.executeWithoutResult(status -> desk.lend());
+        writing.executeWithoutResult(status -> desk.lend());
+        assertThat(output.toString()).containsOnlyOnce("Task desk.lend is called inside a writing transaction");
+    }
+
+    @Test
+    void aCallInsideAWritingReactiveTransactionIsReported(CapturedOutput output) {
+        TransactionTemplate readOnly = new TransactionTemplate();
+        readOnly.setReadOnly(true);
+        TransactionalOperator.create(new ReactiveTransactions(), readOnly)
+                .transactional(desk.reserve())
+                .block();
+        assertThat(output).doesNotContain("Task desk.reserve is called inside");
+
+        TransactionalOperator.create(new ReactiveTransactions())
+                .transactional(desk.reserve())
+                .block();
+        assertThat(output).contains("Task desk.reserve is called inside a writing transaction");
+    }
+
+    @Test
+    void aThreadLocalThatIsSetButNotRegisteredIsReported(CapturedOutput output) {
+        String warning = "Task desk.lend is called while the thread-local ";
+        desk.lend();
+        assertThat(output).doesNotContain(warning);
+        try {
+            TENANT.set("acme");
+            SOURCE.set("replica");
+            LocaleContextHolder.setLocale(Locale.forLanguageTag("haw"));
+            desk.lend();
+            desk.lend();
+        } finally {
+            TENANT.remove();
+            SOURCE.remove();
+            LocaleContextHolder.resetLocaleContext();
+        }
+
+        assertThat(output.toString())
+                .containsOnlyOnce(warning + getClass().getName() + ".TENANT")
+                .containsOnlyOnce(warning + getClass().getName() + ".SOURCE")
+                .containsOnlyOnce(warning + "LocaleContextHolder");
+        assertThat(FORMATS).as("objects that the check has created").hasValue(0);
+    }
+
+    @Test
+    void aRegisteredThreadLocalOfAnApplicationTypeReachesTheTask(CapturedOutput output) {
+        Reader reader = new Reader(7, List.of("Bücherei\t"));
+        ContextRegistry.getInstance().registerThreadLocalAccessor("reader", READER);
+        try {
+            READER.set(reader);
+            assertThat(desk.reader()).isEqualTo(reader);
+        } finally {
+            READER.remove();
+            ContextRegistry.getInstance().removeThreadLocalAccessor("reader");
+        }
+        assertThat(output).doesNotContain(".READER");
+    }
+}
