@@ -7,6 +7,7 @@ import java.util.AbstractMap;
 import java.util.AbstractQueue;
 import java.util.AbstractSequentialList;
 import java.util.AbstractSet;
+import java.util.EventObject;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +36,18 @@ final class ObjectShape extends Shape {
     private final SerializationConstructor constructor;
     /** Serializes the content if the class extends a JDK collection or map; otherwise null. */
     private final @Nullable ContainerShape inheritedContainer;
+    /** Serializes the source if the class is an event; otherwise null. */
+    private final @Nullable EventSource eventSource;
 
     ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
         this.fields = StateField.of(type, shapes);
         DeclaredType ancestor = nearestJdkSuperclass(type);
+        boolean isEvent = ancestor.raw() == EventObject.class;
+        this.eventSource = isEvent ? new EventSource(type.raw(), shapes) : null;
         this.inheritedContainer =
-                STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
-        this.constructor = new SerializationConstructor(type.raw(), ancestor.raw(), List.of());
+                isEvent || STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
+        this.constructor = new SerializationConstructor(type.raw(), isEvent ? Object.class : ancestor.raw(), List.of());
     }
 
     private static DeclaredType nearestJdkSuperclass(DeclaredType type) {
@@ -92,6 +97,9 @@ final class ObjectShape extends Shape {
             out.json().writeFieldName(ITEMS);
             inheritedContainer.write(out, value);
         }
+        if (eventSource != null) {
+            eventSource.write(out, (EventObject) value);
+        }
         StateField.writeAll(out, fields, value);
     }
 
@@ -102,6 +110,11 @@ final class ObjectShape extends Shape {
         if (inheritedContainer != null && ITEMS.equals(in.json().currentName())) {
             in.json().nextToken();
             inheritedContainer.read(in, number, object);
+            in.json().nextToken();
+        }
+        if (eventSource != null && EventSource.MEMBER.equals(in.json().currentName())) {
+            in.json().nextToken();
+            eventSource.read(in, object);
             in.json().nextToken();
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));

@@ -108,6 +108,10 @@ final class StateWriter {
         }
     }
 
+    boolean isBean(Object value) {
+        return isBean.test(value);
+    }
+
     void addReadCost(ReadCost cost) {
         readCosts.add(cost);
     }

@@ -1,0 +1,73 @@
+package org.hatask.internal.codec;
+
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.util.EventObject;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Writes and reads the source of an {@link EventObject}, such as Spring's {@code ApplicationEvent}. A source that is a
+ * value is copied. Usually the source is the publishing bean, which is replaced with the name of its class. Thread-safe.
+ */
+final class EventSource {
+
+    /** The JSON member for the source. */
+    static final String MEMBER = ".source";
+
+    private final Class<?> eventClass;
+    private final ValuePosition position;
+    private final Shapes shapes;
+    private final Map<Class<?>, Boolean> valueClasses = new ConcurrentHashMap<>();
+
+    EventSource(Class<?> eventClass, Shapes shapes) {
+        this.eventClass = eventClass;
+        this.position = shapes.position(Object.class);
+        this.shapes = shapes;
+    }
+
+    private boolean isValue(Class<?> sourceClass) {
+        return valueClasses.computeIfAbsent(
+                sourceClass,
+                type -> HibernateProxyShape.isProxy(type)
+                        || type != Object.class && DeclaredTypeScanner.findProblem(shapes, "source", type) == null);
+    }
+
+    void write(StateWriter out, EventObject event) throws IOException {
+        Object source = event.getSource();
+        if (source != null) {
+            boolean copied = !out.isBean(source) && isValue(source.getClass());
+            out.json().writeFieldName(MEMBER);
+            try {
+                out.writeField(
+                        eventClass,
+                        position,
+                        copied ? source : ClassUtils.getUserClass(source).getName());
+            } catch (ValueCodecException e) {
+                throw e.prependPath("source");
+            }
+        }
+    }
+
+    /** Reads the value that starts at the parser's current token. */
+    void read(StateReader in, Object event) throws IOException {
+        set(event, in.readField(eventClass, position));
+    }
+
+    private void set(Object event, @Nullable Object source) throws IOException {
+        if (source instanceof ForwardReference reference) {
+            reference.whenResolved(resolved -> set(event, resolved));
+            return;
+        }
+        try {
+            // The field is protected, so the event's own class may set the field.
+            MethodHandles.privateLookupIn(eventClass, MethodHandles.lookup())
+                    .findVarHandle(EventObject.class, "source", Object.class)
+                    .set(event, source);
+        } catch (ReflectiveOperationException e) {
+            throw new ValueCodecException("is a " + eventClass.getName() + ", whose source cannot be set", e);
+        }
+    }
+}

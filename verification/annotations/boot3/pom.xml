@@ -1,0 +1,36 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>org.hatask</groupId>
+    <artifactId>annotations</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>annotations-boot3</artifactId>
+  <name>HA Task: tests with other annotations on Spring Boot 3.5</name>
+  <description>Runs the tests with other annotations on Spring Boot 3.5</description>
+
+  <properties>
+    <spring-modulith.version>1.4.13</spring-modulith.version>
+    <shedlock.version>6.10.0</shedlock.version>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-spring-boot-starter</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
+</project>
