@@ -110,6 +110,7 @@ import org.springframework.util.function.SingletonSupplier;
         afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
 @EnableConfigurationProperties(HaProperties.class)
 @Import({
+    HaAdviceConfiguration.class,
     HaFailureConfiguration.class,
     HaContextConfiguration.class,
     HaSupervisionConfiguration.class,

@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.Coroutines;
+import org.hatask.internal.execute.AdviceChain;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskInvoker;
@@ -44,6 +45,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     private final Map<Method, TaskDefinition> tasks;
     private final Supplier<Engine> engine;
+    private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
     /** The tasks for which the warning about direct use of Spring's {@code TaskScheduler} has been logged. */
@@ -84,8 +86,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         TaskDefinition task = taskOf(invocation);
-        if (task == null || engine.get().invoker().consumeMarker(task)) {
+        if (task == null) {
             return invocation.proceed();
+        }
+        if (engine.get().invoker().consumeMarker(task)) {
+            return advice.execute(invocation);
         }
         Engine services = engine.get();
         SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
@@ -140,7 +145,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 services.durable().recordFiring(task, null);
                 return defaultResult(task);
             }
-            return fire(task, invocation, services);
+            return withCallerAdvice(task, invocation, () -> fire(task, invocation, services));
         }
         if (isManuallyScheduled(services) && warnedTasks.add(task.name())) {
             log.warn(
@@ -148,7 +153,13 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                             + " Use HaSchedules to run the task once per cluster",
                     task);
         }
-        return call(task, invocation, services);
+        return withCallerAdvice(task, invocation, () -> call(task, invocation, services));
+    }
+
+    /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
+    private @Nullable Object withCallerAdvice(
+            TaskDefinition task, MethodInvocation invocation, AdviceChain.Dispatch dispatch) throws Throwable {
+        return task.isDurable() ? dispatch.run() : advice.call(invocation, dispatch);
     }
 
     private static boolean firesSchedule(TaskDefinition task, Engine services) {

@@ -271,6 +271,13 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         }
     }
 
+    /** Sets the interrupt flag again if the attempt was stopped and the current thread runs its method. */
+    synchronized void restoreInterrupt() {
+        if (stopCause != null && thread == Thread.currentThread()) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /**
      * Sets an action to run on a stop, for an attempt that has no thread to interrupt. Runs the action immediately if
      * the attempt is already stopped.

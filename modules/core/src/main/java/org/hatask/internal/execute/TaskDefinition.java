@@ -14,6 +14,7 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -87,10 +88,12 @@ public record TaskDefinition(
      *
      * @param timeout the maximum duration of one attempt, or {@link #NO_LIMIT}
      * @param slowAfter the duration after which an attempt appears in the status, or {@link #NO_LIMIT}
+     * @param concurrency how many runs a node executes at once; null if the method sets no limit
      */
-    public record RunLimits(Duration timeout, Duration slowAfter) {
+    public record RunLimits(
+            Duration timeout, Duration slowAfter, @Nullable NodeConcurrency concurrency) {
 
-        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT);
+        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT, null);
     }
 
     public TaskDefinition {

@@ -34,6 +34,7 @@ import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
@@ -224,7 +225,6 @@ public final class TaskDefinitionFactory {
         TaskDefinition definition() {
             KotlinFunctions.check(where, beanClass, method, or(override.offRole(), annotation.offRole()));
             checkInterceptable();
-            checkNotAsync();
             checkReactive();
             if (!OneLine.isClean(name)) {
                 throw invalid(
@@ -237,7 +237,9 @@ public final class TaskDefinitionFactory {
             String group = group(role);
             OffRole offRole = or(override.offRole(), annotation.offRole());
             List<Type> parameters = parameterTypes();
-            boolean async = CompletableFuture.class == method.getReturnType() || Mono.class == method.getReturnType();
+            boolean async = returnsAsyncFuture()
+                    || CompletableFuture.class == method.getReturnType()
+                    || Mono.class == method.getReturnType();
             Type result = resultType(async);
             Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
             Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
@@ -253,7 +255,9 @@ public final class TaskDefinitionFactory {
                     or(ownTimeout, defaults.timeout()),
                     or(ownSlowAfter, defaultSlowAfter(ownTimeout)),
                     new TaskDefinition.RunLimits(
-                            or(ownTimeout, TaskDefinition.NO_LIMIT), or(ownSlowAfter, TaskDefinition.NO_LIMIT)),
+                            or(ownTimeout, TaskDefinition.NO_LIMIT),
+                            or(ownSlowAfter, TaskDefinition.NO_LIMIT),
+                            NodeConcurrency.find(beanName, beanClass, method, placeholders)),
                     false,
                     offRole,
                     delivery,
@@ -293,17 +297,11 @@ public final class TaskDefinitionFactory {
             }
         }
 
-        /**
-         * Rejects {@code @Async}. {@link TaskInvoker} marks its thread, so that the interceptor runs the method instead
-         * of dispatching the call. On the unmarked thread of {@code @Async}, the call would be dispatched again.
-         */
-        private void checkNotAsync() {
-            if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
-                    || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)) {
-                throw invalid(
-                        "is annotated with @HaTask and with @Async.",
-                        "Remove @Async and let the method return a CompletableFuture, so that callers do not block.");
-            }
+        /** Returns whether the method returns the plain {@code Future} that {@code @Async} methods often declare. */
+        private boolean returnsAsyncFuture() {
+            return method.getReturnType() == Future.class
+                    && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class));
         }
 
         /**
@@ -490,6 +488,16 @@ public final class TaskDefinitionFactory {
             Delivery delivery = or(override.delivery(), annotation.delivery());
             Class<?> result = method.getReturnType();
             if (delivery == Delivery.DURABLE
+                    && result != void.class
+                    && !KotlinFunctions.isSuspending(method)
+                    && AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
+                throw invalid(
+                        "is a durable event listener but returns " + result.getName()
+                                + ". The returned event would be lost if the publishing node stopped.",
+                        "Return void, and publish further events in the method with an ApplicationEventPublisher.");
+            }
+            if (delivery == Delivery.DURABLE
+                    && !returnsAsyncFuture()
                     && result != void.class
                     && result != CompletableFuture.class
                     && !KotlinFunctions.isSuspending(method)) {

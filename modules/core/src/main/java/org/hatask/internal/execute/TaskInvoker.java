@@ -3,7 +3,10 @@ package org.hatask.internal.execute;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -70,7 +73,14 @@ public final class TaskInvoker {
         }
     }
 
-    private @Nullable Object toFuture(@Nullable Object result) {
+    private @Nullable Object toFuture(@Nullable Object result) throws Exception {
+        if (result instanceof Future<?> future && !(result instanceof CompletableFuture)) {
+            try {
+                return CompletableFuture.completedFuture(future.get());
+            } catch (ExecutionException e) {
+                return CompletableFuture.failedFuture(e.getCause() == null ? e : e.getCause());
+            }
+        }
         // Reactor operators may call other tasks on any thread, so the Nesting depth goes into the Reactor context.
         return result instanceof Mono<?> mono
                 ? mono.contextWrite(callerContext.reactorContext().put(Nesting.class, Nesting.depthOfNextCall()))

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Placements;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tasks of this node by name. A renamed task is also found by its <em>former names</em>, which stored tasks and
@@ -94,5 +95,10 @@ public final class TaskRegistry {
     public Map<String, String> signatures() {
         return byAnyName.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue()
                 .signature()));
+    }
+
+    /** Returns how many runs of the task a node executes at once, or null if its method sets no limit. */
+    public @Nullable NodeConcurrency concurrency(String name) {
+        return find(name).map(task -> task.runLimits().concurrency()).orElse(null);
     }
 }

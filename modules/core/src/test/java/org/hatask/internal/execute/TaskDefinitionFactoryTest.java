@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.convert.converter.Converter;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 import org.springframework.web.multipart.MultipartFile;
@@ -369,9 +369,9 @@ class TaskDefinitionFactoryTest {
         public void task() {}
     }
 
-    static class AlsoAsync {
-        @HaTask
-        @Async
+    static class DurableListenerWithResult {
+        @HaTask(delivery = Delivery.DURABLE)
+        @EventListener(String.class)
         public CompletableFuture<String> task() {
             return new CompletableFuture<>();
         }
@@ -425,7 +425,7 @@ class TaskDefinitionFactoryTest {
                 Arguments.of(FluxOfValues.class, "reactor.core.publisher.Flux, but a stream", "flux.collectList()"),
                 Arguments.of(ScheduledMono.class, "@Scheduled but returns a Mono", "mono.block()"),
                 Arguments.of(DurableMono.class, "returns reactor.core.publisher.Mono", "CompletableFuture"),
-                Arguments.of(AlsoAsync.class, "@Async", "CompletableFuture"));
+                Arguments.of(DurableListenerWithResult.class, "durable event listener", "ApplicationEventPublisher"));
     }
 
     static class FluxOfValues {

@@ -9,10 +9,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.hatask.internal.durable.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.FairShares;
+import org.hatask.internal.execute.NodeConcurrency;
 import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ final class ClaimedTasks {
 
     private final int concurrency;
     private final Predicate<String> isScheduled;
+    private final Function<String, @Nullable NodeConcurrency> limits;
     private final TaskExecutor executor;
     private final FairShares slots;
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
@@ -47,7 +50,12 @@ final class ClaimedTasks {
     private boolean closed;
 
     /** @param concurrency how many slots one task name gets while no other name has any */
-    ClaimedTasks(int concurrency, Predicate<String> isScheduled, TaskExecutor executor) {
+    ClaimedTasks(
+            int concurrency,
+            Predicate<String> isScheduled,
+            Function<String, @Nullable NodeConcurrency> limits,
+            TaskExecutor executor) {
+        this.limits = limits;
         this.isScheduled = isScheduled;
         this.concurrency = concurrency;
         this.executor = executor;
@@ -191,7 +199,16 @@ final class ClaimedTasks {
                 && tasks.stream()
                         .noneMatch(claimed ->
                                 claimed.state().hasSlot() && claimed.task().hasStorableSchedule());
-        return Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
+        int startable = Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
+        NodeConcurrency limit = limits.apply(name);
+        return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));
+    }
+
+    private int slotsUnder(NodeConcurrency limit) {
+        return (int) tasks.stream()
+                .filter(claimed -> claimed.state().hasSlot()
+                        && limit.equals(claimed.task().runLimits().concurrency()))
+                .count();
     }
 
     /** Counts the tasks in this state that have this name, or any name if {@code name} is null. */

@@ -79,6 +79,8 @@ final class TaskPoller {
         // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
         boolean moreMayBeDue = claim(worker, executable, true) | claim(worker, executable, false);
         Map<String, Integer> freedSlots = claimedTasks.resetFreedSlots();
+        // A prefetched task would wait for the limit of this node while another node could execute the task.
+        freedSlots.keySet().removeIf(task -> registry.concurrency(task) != null);
         freedSlots.replaceAll((task, freed) -> Math.min(freed, MAX_PREFETCH * settings.concurrency()));
         prefetch = moreMayBeDue ? freedSlots : Map.of();
         return moreMayBeDue;

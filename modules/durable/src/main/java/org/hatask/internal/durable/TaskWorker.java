@@ -87,7 +87,11 @@ final class TaskWorker {
         lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
         Predicate<String> isScheduled = task ->
                 registry.find(task).filter(TaskDefinition::hasStorableSchedule).isPresent();
-        claimedTasks = new ClaimedTasks(settings.concurrency(), isScheduled, dependencies.executor());
+        claimedTasks = new ClaimedTasks(
+                settings.concurrency(),
+                isScheduled,
+                dependencies.registry().get()::concurrency,
+                dependencies.executor());
         runner = new AttemptRunner(
                 store,
                 lease,

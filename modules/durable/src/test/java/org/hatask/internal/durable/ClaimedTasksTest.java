@@ -15,7 +15,7 @@ class ClaimedTasksTest {
 
     private final TaskExecutor executor = mock();
     private final TaskDefinition mail = mock();
-    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, executor);
+    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, executor);
     private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0);
     private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0);
 

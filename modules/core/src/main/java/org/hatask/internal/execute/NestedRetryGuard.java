@@ -1,0 +1,65 @@
+package org.hatask.internal.execute;
+
+import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.TaskContext;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.aspectj.AspectJAroundAdvice;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+
+/**
+ * Applies a {@link StopGuard} to the retries of a bean that a task calls. The first try of a call is never refused,
+ * because a stopped task may call other beans to clean up. Has no effect outside a task. Thread-safe.
+ */
+public final class NestedRetryGuard implements MethodInterceptor {
+
+    private final String attribute;
+
+    private NestedRetryGuard(int position) {
+        this.attribute = NestedRetryGuard.class.getName() + position;
+    }
+
+    /** Adds a guard directly inside each advice of the proxy that may repeat a call. */
+    public static void addTo(Advised proxy) {
+        Advisor[] advisors = proxy.getAdvisors();
+        for (int i = advisors.length - 1; i >= 0; i--) {
+            boolean guarded = i + 1 < advisors.length && advisors[i + 1].getAdvice() instanceof NestedRetryGuard;
+            if (!guarded && mayRetry(advisors[i].getAdvice())) {
+                proxy.addAdvisor(i + 1, new DefaultPointcutAdvisor(new NestedRetryGuard(i)));
+            }
+        }
+    }
+
+    /** Recognizes aspects, which include those of Resilience4j, and the interceptors of Spring and Spring Retry. */
+    private static boolean mayRetry(Advice advice) {
+        return advice instanceof AspectJAroundAdvice
+                || !(advice instanceof NestedRetryGuard)
+                        && advice.getClass().getSimpleName().contains("Retry");
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        if (!(TaskContext.find().orElse(null) instanceof RunningAttempt attempt)
+                || !(invocation instanceof ProxyMethodInvocation call)) {
+            return invocation.proceed();
+        }
+        // Each try has a clone of the invocation, and the clones share their attributes.
+        StopGuard guard = (StopGuard) call.getUserAttribute(attribute);
+        if (guard == null) {
+            guard = new StopGuard(attempt);
+            call.setUserAttribute(attribute, guard);
+        } else {
+            guard.requireNotStopped();
+        }
+        try {
+            return invocation.proceed();
+        } catch (Exception e) {
+            guard.recordFailure();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package org.hatask.internal.execute;
+
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Prevents advice from restarting a method after the engine has stopped the attempt. Retry advice treats the exception
+ * that an interrupt causes like any other failure. One instance guards one call of one method. Thread-safe.
+ */
+final class StopGuard {
+
+    /** Ends the loop of advice that retries every {@link Exception}. */
+    private static final class AttemptStoppedError extends Error {
+
+        private static final long serialVersionUID = 1L;
+
+        AttemptStoppedError(String message) {
+            super(message);
+        }
+    }
+
+    private final RunningAttempt attempt;
+    private final AtomicBoolean refused = new AtomicBoolean();
+    private volatile boolean failedAfterStop;
+
+    StopGuard(RunningAttempt attempt) {
+        this.attempt = attempt;
+    }
+
+    RunningAttempt attempt() {
+        return attempt;
+    }
+
+    /**
+     * Throws if the attempt was stopped. The first refusal is an ordinary exception, because a circuit breaker does not
+     * release its permit after an {@link Error}.
+     */
+    void requireNotStopped() {
+        if (attempt.isCancelled()) {
+            failedAfterStop = true;
+            attempt.restoreInterrupt();
+            if (refused.getAndSet(true)) {
+                throw new AttemptStoppedError(message());
+            }
+            throw new CancellationException(message());
+        }
+    }
+
+    /** Throws if a fallback has replaced the exception of the stopped method, so that no advice commits or caches its result. */
+    void requireNoHiddenStop() {
+        if (failedAfterStop) {
+            attempt.restoreInterrupt();
+            throw new CancellationException(message());
+        }
+    }
+
+    /** Restores the interrupt flag of a stopped attempt after a failure, so that retry advice does not wait for its next try. */
+    void recordFailure() {
+        if (attempt.isCancelled()) {
+            failedAfterStop = true;
+            attempt.restoreInterrupt();
+        }
+    }
+
+    /**
+     * Records a failure, and returns the exception for the enclosing advice. After a stop that exception is unchecked,
+     * because {@code @Transactional} would commit unfinished work after an {@link InterruptedException}.
+     */
+    Exception translate(Exception failure) {
+        recordFailure();
+        if (!failedAfterStop || failure instanceof RuntimeException) {
+            return failure;
+        }
+        CancellationException stopped = new CancellationException(message());
+        stopped.initCause(failure);
+        return stopped;
+    }
+
+    private String message() {
+        return "Task " + attempt.details() + " was stopped (" + attempt.stopReason() + "). This attempt does not call"
+                + " the method again.";
+    }
+}
