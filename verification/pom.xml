@@ -18,6 +18,7 @@
     <module>simulator</module>
     <module>project-checks</module>
     <module>integration</module>
+    <module>annotations</module>
     <module>sample-cluster</module>
     <module>campaign</module>
     <module>benchmarks</module>

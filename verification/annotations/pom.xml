@@ -18,6 +18,11 @@
     <module>boot3</module>
   </modules>
 
+  <properties>
+    <spring-modulith.version>1.4.13</spring-modulith.version>
+    <shedlock.version>6.10.0</shedlock.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

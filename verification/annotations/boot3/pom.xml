@@ -12,11 +12,6 @@
   <name>HA Task: tests with other annotations on Spring Boot 3.5</name>
   <description>Runs the tests with other annotations on Spring Boot 3.5</description>
 
-  <properties>
-    <spring-modulith.version>1.4.13</spring-modulith.version>
-    <shedlock.version>6.10.0</shedlock.version>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>
