@@ -95,6 +95,7 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.CustomizableThreadCreator;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -319,10 +320,15 @@ public class HaAutoConfiguration {
         return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies), strategies);
     }
 
-    /** Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer. */
+    /**
+     * Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer, or lacks spring-web,
+     * without which that library cannot create its context on Spring Boot 4.
+     */
     private static ReactiveLoadBalancer<ServiceInstance> balancer(
             @Nullable LoadBalancerClientFactory factory, Strategies strategies) {
         ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
+                        || !ClassUtils.isPresent(
+                                "org.springframework.web.client.RestClient", HaAutoConfiguration.class.getClassLoader())
                 ? null
                 : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
         return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer(strategies);
