@@ -68,6 +68,7 @@ class JavaSamplesTest {
             "org.springframework.security.web.server.util.matcher.ServerWebExchangeMatcher",
             "org.springframework.stereotype.*",
             "org.springframework.transaction.annotation.*",
+            "org.springframework.transaction.event.TransactionalEventListener",
             "org.springframework.web.bind.annotation.*",
             "reactor.core.publisher.Mono",
             "static org.assertj.core.api.Assertions.assertThat",

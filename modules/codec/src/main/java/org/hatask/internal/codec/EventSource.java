@@ -31,8 +31,7 @@ final class EventSource {
     private boolean isValue(Class<?> sourceClass) {
         return valueClasses.computeIfAbsent(
                 sourceClass,
-                type -> HibernateProxyShape.isProxy(type)
-                        || type != Object.class && DeclaredTypeScanner.findProblem(shapes, "source", type) == null);
+                type -> type != Object.class && DeclaredTypeScanner.findProblem(shapes, "source", type) == null);
     }
 
     void write(StateWriter out, EventObject event) throws IOException {

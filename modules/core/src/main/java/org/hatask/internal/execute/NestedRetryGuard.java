@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import java.io.Serializable;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -12,10 +13,12 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 
 /**
- * Applies a {@link StopGuard} to the retries of a bean that a task calls. The first try of a call is never refused,
+ * Applies a {@link StopGuard} to the retries of any bean that a task calls, and ends their pauses. The first try of a call is never refused,
  * because a stopped task may call other beans to clean up. Has no effect outside a task. Thread-safe.
  */
-public final class NestedRetryGuard implements MethodInterceptor {
+public final class NestedRetryGuard implements MethodInterceptor, Serializable {
+
+    private static final long serialVersionUID = 1L;
 
     private final String attribute;
 
@@ -58,7 +61,8 @@ public final class NestedRetryGuard implements MethodInterceptor {
         try {
             return invocation.proceed();
         } catch (Exception e) {
-            guard.recordFailure();
+            // Ends the pause before the next try. Inner advice has already rolled back, without the flag.
+            attempt.restoreInterrupt();
             throw e;
         }
     }

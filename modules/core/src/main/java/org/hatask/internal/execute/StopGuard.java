@@ -49,16 +49,7 @@ final class StopGuard {
     /** Throws if a fallback has replaced the exception of the stopped method, so that no advice commits or caches its result. */
     void requireNoHiddenStop() {
         if (failedAfterStop) {
-            attempt.restoreInterrupt();
             throw new CancellationException(message());
-        }
-    }
-
-    /** Restores the interrupt flag of a stopped attempt after a failure, so that retry advice does not wait for its next try. */
-    void recordFailure() {
-        if (attempt.isCancelled()) {
-            failedAfterStop = true;
-            attempt.restoreInterrupt();
         }
     }
 
@@ -67,7 +58,9 @@ final class StopGuard {
      * because {@code @Transactional} would commit unfinished work after an {@link InterruptedException}.
      */
     Exception translate(Exception failure) {
-        recordFailure();
+        if (attempt.isCancelled()) {
+            failedAfterStop = true;
+        }
         if (!failedAfterStop || failure instanceof RuntimeException) {
             return failure;
         }
