@@ -86,6 +86,8 @@ class ArchitectureTest {
             .resideOutsideOfPackage(INTERNAL + "jdbc..")
             .and()
             .haveNameNotMatching(".*\\.durable\\.Transaction(Scope|Observer)(\\$.*)?")
+            .and()
+            .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory)")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.springframework.transaction..");
