@@ -64,7 +64,8 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
      * class. For a repository or client that is generated from an interface, only the proxy class has the task
      * methods.
      */
-    private @Nullable Class<?> typeWithTasks(Object bean) {
+    @Nullable
+    Class<?> typeWithTasks(Object bean) {
         Class<?> target = AopUtils.getTargetClass(bean);
         if (hasTasks(target)) {
             return target;

@@ -26,8 +26,8 @@ class HaWarningsConfiguration {
     }
 
     @Bean
-    static LocalCacheWarning haLocalCacheWarning(ConfigurableListableBeanFactory beans) {
-        return new LocalCacheWarning(beans);
+    static LocalCacheWarning haLocalCacheWarning(ConfigurableListableBeanFactory beans, HaTaskBeanPostProcessor tasks) {
+        return new LocalCacheWarning(beans, bean -> tasks.typeWithTasks(bean) != null);
     }
 
     @Bean

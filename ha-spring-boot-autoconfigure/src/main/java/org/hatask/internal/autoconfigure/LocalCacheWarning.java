@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -41,7 +42,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Logs a warning, once per task and cache, if a task uses an in-process cache through Spring's or JCache's annotations.
  * Each node then has its own entries, and an eviction reaches only the node that executes the task. The check runs when
- * a task first calls a method with a cache annotation, which may be the task's own method or one of another bean.
+ * a task first calls a method with a cache annotation, which may be the task's own method or one of a dependency.
  * Thread-safe.
  */
 final class LocalCacheWarning implements BeanPostProcessor {
@@ -59,16 +60,37 @@ final class LocalCacheWarning implements BeanPostProcessor {
             "org.jsr107.ri.");
 
     private final ConfigurableListableBeanFactory beans;
+    private final Predicate<Object> hasTasks;
+    private final Set<String> watchedBeans = ConcurrentHashMap.newKeySet();
     private final Set<List<Object>> checkedMethods = ConcurrentHashMap.newKeySet();
     private final Set<List<String>> reportedCaches = ConcurrentHashMap.newKeySet();
 
-    LocalCacheWarning(ConfigurableListableBeanFactory beans) {
+    LocalCacheWarning(ConfigurableListableBeanFactory beans, Predicate<Object> hasTasks) {
         this.beans = beans;
+        this.hasTasks = hasTasks;
     }
 
-    /** Adds the check in front of each cache advice of the bean. */
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
+        if (hasTasks.test(bean)) {
+            watch(bean, beanName);
+        }
+        return bean;
+    }
+
+    /** Adds the check in front of each cache advice of the bean and of its dependencies. Other beans stay unchanged. */
+    private void watch(Object bean, String beanName) {
+        if (!watchedBeans.add(beanName)) {
+            return;
+        }
+        for (String dependency : beans.getDependenciesForBean(beanName)) {
+            // The dependency is already injected, so this lookup creates no bean.
+            if (beans.containsSingleton(dependency)
+                    && !beans.isCurrentlyInCreation(dependency)
+                    && beans.isSingleton(dependency)) {
+                watch(beans.getBean(dependency), dependency);
+            }
+        }
         if (bean instanceof Advised advised && !advised.isFrozen()) {
             for (Advisor advisor : advised.getAdvisors()) {
                 if (advisor instanceof PointcutAdvisor cached && cached.getAdvice() instanceof AbstractCacheInvoker) {
@@ -78,7 +100,6 @@ final class LocalCacheWarning implements BeanPostProcessor {
                 }
             }
         }
-        return bean;
     }
 
     private MethodInterceptor checkBefore(Advice caching) {
