@@ -7,6 +7,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreLinkReports;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.StuckTaskWatchdog;
@@ -87,7 +88,7 @@ public class HaLinkAutoConfiguration {
 
     @Bean
     Reachability haReachability(Store store, ClusterState state, LinkTransport transport) {
-        return new Reachability(store, state, transport);
+        return new Reachability(new StoreLinkReports(store), state, transport);
     }
 
     private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {

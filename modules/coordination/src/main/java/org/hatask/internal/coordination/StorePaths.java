@@ -66,7 +66,7 @@ public final class StorePaths {
         return root + "/refused";
     }
 
-    /** Returns the parent of the records of {@link LinkReports}. */
+    /** Returns the parent of the records of {@link StoreLinkReports}. */
     public String unreachable() {
         return root + "/unreachable";
     }

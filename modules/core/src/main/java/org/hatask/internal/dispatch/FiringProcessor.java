@@ -1,6 +1,5 @@
 package org.hatask.internal.dispatch;
 
-import io.micrometer.observation.ObservationRegistry;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Instant;
@@ -90,9 +89,17 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     /** Calls a {@code suspend} function and waits for its end. */
     private static final class SuspendingRunnable extends ScheduledMethodRunnable {
 
+        private final @Nullable String qualifier;
+
         SuspendingRunnable(Object target, Method method, @Nullable String qualifier) {
-            super(target, method, qualifier, () -> ObservationRegistry.NOOP);
+            super(target, method);
+            this.qualifier = qualifier;
             ReflectionUtils.makeAccessible(method);
+        }
+
+        @Override
+        public @Nullable String getQualifier() {
+            return qualifier;
         }
 
         @Override

@@ -10,11 +10,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.LinkReports;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.coordination.LinkReports;
-import org.hatask.internal.coordination.Store;
-import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.link.LinkProblem.Certainty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +37,6 @@ public final class Reachability {
     /** Starts a line of the report that names an incarnation whose key this node has refused. */
     private static final String REFUSED_KEY = "refused-key ";
 
-    private final Store store;
     private final ClusterState cluster;
     private final LinkTransport transport;
     private final LinkReports reports;
@@ -51,12 +48,11 @@ public final class Reachability {
     private volatile List<LinkProblem> problems = List.of();
 
     /** Starts the checks, which stop with the coordination thread. */
-    public Reachability(Store store, ClusterState cluster, LinkTransport transport) {
-        this.store = store;
+    public Reachability(LinkReports reports, ClusterState cluster, LinkTransport transport) {
         this.cluster = cluster;
         this.transport = transport;
-        this.reports = new LinkReports(store);
-        store.loop().schedule(PERIOD, this::check);
+        this.reports = reports;
+        reports.schedule(PERIOD, this::check);
     }
 
     /** Returns the current problems, at most one for each unreachable node. Thread-safe. */
@@ -65,18 +61,18 @@ public final class Reachability {
     }
 
     private void check() {
-        store.loop().schedule(PERIOD, this::check);
+        reports.schedule(PERIOD, this::check);
         ClusterView view = cluster.view();
-        StoreSession session = store.session();
-        if (session == null || !view.isJoined()) {
+        Duration sessionTimeout = reports.sessionTimeout();
+        if (sessionTimeout == null || !view.isJoined()) {
             // Without the store, a dead node stays in the list of members.
             failingSince.clear();
             problems = List.of();
             return;
         }
         // The store checks for expired sessions only periodically, so allow half a timeout more.
-        long expiryNanos = session.timeout().toNanos() * 3 / 2;
-        long now = store.loop().nanoTime();
+        long expiryNanos = sessionTimeout.toNanos() * 3 / 2;
+        long now = reports.nanoTime();
         Node self = view.self();
         List<Node> others = othersInRingOrder(view);
         List<LinkProblem> found = new ArrayList<>();
@@ -175,8 +171,7 @@ public final class Reachability {
     private void logChanges(List<LinkProblem> found, ClusterView view) {
         for (LinkProblem problem : found) {
             if (problem.certainty() == Certainty.ALIVE
-                    && warnings.allows(
-                            problem.nodeId(), problem.remedy(), store.loop().nanoTime())) {
+                    && warnings.allows(problem.nodeId(), problem.remedy(), reports.nanoTime())) {
                 log.warn(
                         "Node {} is running but cannot be reached {}. Calls to the node fail or go to other nodes, unless"
                                 + " the node itself has opened a link. {}",

@@ -1,7 +1,9 @@
 package org.hatask.internal.coordination;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import org.hatask.internal.cluster.LinkReports;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * exists only while its author has something to report. The coordination thread (the {@link Loop}) owns the state, and
  * calls the methods once this node has joined.
  */
-public final class LinkReports {
+public final class StoreLinkReports implements LinkReports {
 
     /** The number of bytes that are read from a report. */
     private static final int MAX_BYTES = 16 * 1024;
@@ -21,12 +23,28 @@ public final class LinkReports {
     private @Nullable EphemeralRecord ownRecord;
     private List<String> ownLines = List.of();
 
-    public LinkReports(Store store) {
+    public StoreLinkReports(Store store) {
         this.store = store;
         this.cache = new RecordCache(store, store.paths().unreachable(), true, () -> {});
     }
 
-    /** Replaces this node's report. Call it periodically, because a call also repeats a write that has failed. */
+    @Override
+    public void schedule(Duration delay, Runnable check) {
+        store.loop().schedule(delay, check);
+    }
+
+    @Override
+    public long nanoTime() {
+        return store.loop().nanoTime();
+    }
+
+    @Override
+    public @Nullable Duration sessionTimeout() {
+        StoreSession session = store.session();
+        return session == null ? null : session.timeout();
+    }
+
+    @Override
     public void publish(Node self, List<String> lines) {
         if (ownRecord == null) {
             ownRecord = new EphemeralRecord(store, path(self));
@@ -39,7 +57,7 @@ public final class LinkReports {
         }
     }
 
-    /** Returns the lines of a node's report, which are untrusted input. */
+    @Override
     public List<String> of(Node author) {
         cache.start();
         return cache.get(path(author))
