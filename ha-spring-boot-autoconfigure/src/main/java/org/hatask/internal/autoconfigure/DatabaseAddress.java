@@ -31,20 +31,18 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
                     "The coordination database cannot be reached yet: {}. The node keeps trying to connect, and joins the "
                             + "cluster only then. If this lasts, check the database and the settings of its data source",
                     e.getMessage());
-            return configured(dataSource)
-                    .map(DatabaseAddress::of)
-                    .orElse(new DatabaseAddress("an address that is not known yet", false));
+            return configured(dataSource).orElse(new DatabaseAddress("an address that is not known yet", false));
         }
     }
 
     /** Returns the URL that is configured in the pool. Pools use different property names for the URL. */
-    private static Optional<String> configured(DataSource dataSource) {
+    static Optional<DatabaseAddress> configured(DataSource dataSource) {
         BeanWrapper pool = PropertyAccessorFactory.forBeanPropertyAccess(dataSource);
         return Stream.of("jdbcUrl", "url")
                 .filter(pool::isReadableProperty)
                 .map(pool::getPropertyValue)
                 .filter(String.class::isInstance)
-                .map(String.class::cast)
+                .map(url -> of((String) url))
                 .findFirst();
     }
 
@@ -57,6 +55,11 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
                 ? servers.group(1).isEmpty() || NodeIdentity.isLoopback(servers.group(1))
                 : url.startsWith("jdbc:h2:");
         return new DatabaseAddress(urlWithoutSecrets, local);
+    }
+
+    /** Returns whether the database runs inside this process. */
+    boolean isEmbedded() {
+        return text.startsWith("jdbc:h2:") && !text.contains("://");
     }
 
     /**

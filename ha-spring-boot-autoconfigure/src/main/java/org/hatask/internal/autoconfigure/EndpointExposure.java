@@ -3,7 +3,8 @@ package org.hatask.internal.autoconfigure;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.IncludeExcludeEndpointFilter;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.ExposableEndpoint;
-import org.springframework.context.annotation.Condition;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -38,11 +39,12 @@ enum EndpointExposure {
     }
 
     /** Matches {@link #OVERVIEW}. */
-    static final class OnOverview implements Condition {
+    static final class OnOverview extends SpringBootCondition {
 
         @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return of(context.getEnvironment()) == OVERVIEW;
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            EndpointExposure exposure = of(context.getEnvironment());
+            return new ConditionOutcome(exposure == OVERVIEW, "the exposure of the endpoint is " + exposure);
         }
     }
 }

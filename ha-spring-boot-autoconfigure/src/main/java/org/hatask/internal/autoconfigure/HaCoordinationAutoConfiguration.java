@@ -101,9 +101,11 @@ public class HaCoordinationAutoConfiguration {
         }
 
         @Bean
-        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties) {
-            return DatabaseAddress.of(source.dataSource())
-                    .endpoint(properties.security().key() != null);
+        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties, Environment environment) {
+            CloudCheck cloud = new CloudCheck(properties, environment);
+            DatabaseAddress database = DatabaseAddress.of(source.dataSource());
+            cloud.requireShared(database, "every instance would be the master of its own cluster");
+            return cloud.external(database.endpoint(properties.security().key() != null));
         }
 
         @Bean

@@ -101,7 +101,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (AheadOfTimeCheck.isAheadOfTime()) {
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
-        if (environment.getPropertySources().contains(TEST_PROPERTY_SOURCE)) {
+        if (isTest(environment)) {
             // Only the test itself can override this value. The application's files and environment variables cannot.
             environment
                     .getPropertySources()
@@ -121,6 +121,12 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     (endpoint, access) -> restrictAccess(environment, defaults, endpoint, access));
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
+    }
+
+    /** Returns whether the environment belongs to a {@code @SpringBootTest}. */
+    static boolean isTest(Environment environment) {
+        return environment instanceof ConfigurableEnvironment configurable
+                && configurable.getPropertySources().contains(TEST_PROPERTY_SOURCE);
     }
 
     /**
@@ -149,10 +155,12 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
 
     /**
      * Returns whether the node uses the development server and no proxy is configured. The endpoint that is exposed by
-     * default serves only local requests, and behind a proxy all requests could appear to be local.
+     * default serves only local requests, and behind a proxy all requests could appear to be local. Ahead-of-time
+     * processing would fix this default during the build, when the properties of the deployment are still missing.
      */
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
         return !isStandalone(environment)
+                && !AheadOfTimeCheck.isAheadOfTime()
                 && Stream.of(
                                 "ha.zookeeper.connect-string",
                                 "ha.zookeeper.embedded.ensemble",

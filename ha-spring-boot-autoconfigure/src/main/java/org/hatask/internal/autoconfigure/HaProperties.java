@@ -300,12 +300,15 @@ public record HaProperties(
      * @param table name of the coordination table, for type jdbc, optionally as schema.table. Also the prefix of the
      *     session table's name
      * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster, for type jdbc
+     * @param singleMachine whether all nodes run on one machine although a cloud platform is detected. Allows the
+     *     development server, an embedded database and a generated key on such a platform
      */
     public record CoordinationProperties(
             @DefaultValue("zookeeper") CoordinationType type,
             @Nullable String dataSource,
             @DefaultValue("ha_coordination") String table,
-            @DefaultValue("6s") Duration sessionTimeout) {
+            @DefaultValue("6s") Duration sessionTimeout,
+            @DefaultValue("false") boolean singleMachine) {
 
         /** The kind of coordination store. */
         public enum CoordinationType {

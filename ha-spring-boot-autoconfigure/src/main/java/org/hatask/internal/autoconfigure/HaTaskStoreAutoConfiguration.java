@@ -77,6 +77,9 @@ public class HaTaskStoreAutoConfiguration {
             HaProperties.TaskStoreProperties settings = properties.taskStore();
             ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
             source.registerDependent("haTaskStore");
+            DatabaseAddress.configured(source.dataSource())
+                    .ifPresent(database -> new CloudCheck(properties, environment)
+                            .requireShared(database, "durable tasks would be lost with their instance"));
             return new JdbcTaskStore(
                     source.dataSource(),
                     new JdbcStoreSettings(

@@ -54,7 +54,7 @@ final class LocalKeyFile {
         }
     }
 
-    private static String newKey() {
+    static String newKey() {
         byte[] bytes = new byte[KEY_BYTES];
         new SecureRandom().nextBytes(bytes);
         return Base64.getEncoder().encodeToString(bytes);

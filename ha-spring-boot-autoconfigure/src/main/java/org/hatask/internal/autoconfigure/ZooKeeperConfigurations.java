@@ -19,6 +19,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
@@ -45,8 +46,10 @@ final class ZooKeeperConfigurations {
     static class ForCoordination {
 
         @Bean
-        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties) {
-            return CoordinationServer.endpoint(properties);
+        CoordinationEndpoint haCoordinationEndpoint(HaProperties properties, Environment environment) {
+            CloudCheck cloud = new CloudCheck(properties, environment);
+            CoordinationEndpoint endpoint = CoordinationServer.endpoint(properties);
+            return properties.zookeeper().isExternal() ? cloud.external(endpoint) : cloud.embedded(endpoint);
         }
 
         /** Depends on the cluster key, so that no server starts if the key is missing. */

@@ -67,12 +67,21 @@ public final class JavaProcess implements AutoCloseable {
         return builder;
     }
 
+    /** Describes a program that is not a JVM. JVM options and the class path do not apply. */
+    public static Builder program(List<String> command) {
+        Builder builder = new Builder(command.get(0), null);
+        builder.program = command;
+        return builder;
+    }
+
     /** Starts the process. Also restarts a process that has exited. */
     public synchronized void start() {
         if (isAlive()) {
             throw new IllegalStateException(name + " is already running");
         }
         ProcessBuilder builder = new ProcessBuilder(command);
+        // If the build runs in a pod, the child must not count as a deployment on Kubernetes.
+        builder.environment().remove("KUBERNETES_SERVICE_HOST");
         builder.environment().putAll(environment);
         try {
             if (logFile != null) {
@@ -306,6 +315,8 @@ public final class JavaProcess implements AutoCloseable {
         private @Nullable Path logFile;
         private Redirect errors = Redirect.PIPE;
         private boolean ignoresCtrlC;
+        private List<String> launcher = List.of();
+        private @Nullable List<String> program;
 
         private Builder(String name, @Nullable String mainClass) {
             this.name = name;
@@ -396,6 +407,12 @@ public final class JavaProcess implements AutoCloseable {
             return this;
         }
 
+        /** Starts the JVM through a command that replaces itself with the JVM, such as {@code nsenter}. */
+        public Builder launcher(List<String> command) {
+            this.launcher = command;
+            return this;
+        }
+
         /** Returns a process that is not started yet. */
         public JavaProcess build() {
             return new JavaProcess(this);
@@ -408,19 +425,25 @@ public final class JavaProcess implements AutoCloseable {
         }
 
         private List<String> command() {
-            List<String> command = new ArrayList<>();
+            List<String> command = new ArrayList<>(launcher);
             if (ignoresCtrlC) {
                 // exec keeps the pid and the ignored signal, and a JVM installs no handler for an ignored signal.
                 command.addAll(List.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
             }
+            command.addAll(program != null ? program : java());
+            command.addAll(arguments);
+            return List.copyOf(command);
+        }
+
+        private List<String> java() {
+            List<String> command = new ArrayList<>();
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             // A killed process leaves its temporary files behind, so keep them where the caller cleans up.
             command.add("-Djava.io.tmpdir="
                     + (logFile != null ? logFile.getParent() : System.getProperty("java.io.tmpdir")));
             command.addAll(options);
             command.addAll(entryPoint());
-            command.addAll(arguments);
-            return List.copyOf(command);
+            return command;
         }
 
         private List<String> entryPoint() {
