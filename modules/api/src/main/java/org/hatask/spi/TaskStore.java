@@ -147,7 +147,7 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the paused task names. */
     Set<String> paused();
 
-    /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
+    /** Counts the stored tasks by name and state, and the due tasks by name. A store may stop each count at {@link TaskCounts#CAP}. */
     TaskCounts counts();
 
     /**

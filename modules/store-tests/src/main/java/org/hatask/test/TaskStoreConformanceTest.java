@@ -687,6 +687,18 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
+    void dueTasksAreCountedByName() {
+        submit(task("mail").build(store));
+        submit(task("mail").at(store.now().minusSeconds(100)).build(store));
+        submit(task("mail").at(store.now().plusSeconds(3600)).build(store));
+        submit(task("bill").at(store.now().plusSeconds(3600)).build(store));
+        register("w.1");
+        change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+
+        assertThat(store.counts().dueByTask()).isEqualTo(Map.of("mail", 2L));
+    }
+
+    @Test
     void tasksAreCountedByName() {
         submit(task("mail").build(store));
         submit(task("mail").build(store));

@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.DaemonThreads;
@@ -88,6 +89,12 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                         TimeUnit.SECONDS)
                 .description("Waiting time of the oldest due durable task; 0 if no task is due")
                 .register(meters);
+        for (String task : manager.ownNames()) {
+            Gauge.builder("ha.durable.backlog", () -> gaugeValue(counts -> backlog(counts, task)))
+                    .description("Due durable tasks that wait for a node; the same on every node")
+                    .tag("task", task)
+                    .register(meters);
+        }
         Gauge.builder("ha.durable.unreadable", () -> gaugeValue(TaskCounts::unreadable))
                 .description("Records in the task store that cannot be read and were quarantined")
                 .register(meters);
@@ -100,6 +107,14 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         reassignedTasks = Counter.builder("ha.durable.reassigned")
                 .description("Durable tasks that this node recovered from lost nodes")
                 .register(meters);
+    }
+
+    /** Paused tasks do not count, because more nodes would not run them. */
+    private long backlog(TaskCounts counts, String task) {
+        DurableStatus status = manager.status();
+        return status != null && status.paused().containsKey(task)
+                ? 0
+                : counts.dueByTask().getOrDefault(task, 0L);
     }
 
     private double gaugeValue(Function<TaskCounts, ? extends Number> value) {

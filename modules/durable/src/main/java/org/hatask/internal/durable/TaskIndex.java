@@ -156,7 +156,15 @@ final class TaskIndex {
                 .map(task -> Duration.between(task.dueAt(), now))
                 .max(Comparator.naturalOrder())
                 .orElse(null);
-        return new TaskCounts(byTask, oldestDue, 0);
+        Map<String, Long> dueByTask = new HashMap<>();
+        waitingByDueTime.forEach((queue, tasks) -> {
+            long due = first(before(tasks, now.plusMillis(1)).values(), task -> task.isDue(now), TaskCounts.CAP)
+                    .size();
+            if (due > 0) {
+                dueByTask.merge(queue.task(), due, Long::sum);
+            }
+        });
+        return new TaskCounts(byTask, dueByTask, oldestDue, 0);
     }
 
     List<WaitingTasks> waiting() {

@@ -424,8 +424,16 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         store().waiting().stream()
                 .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
                 .forEach(variant -> names.add(variant.task()));
-        registry().all().stream().filter(TaskDefinition::isStored).forEach(task -> names.add(task.name()));
+        names.addAll(ownNames());
         return names;
+    }
+
+    /** Returns the names of this node's durable tasks, without reading the store. */
+    public List<String> ownNames() {
+        return registry().all().stream()
+                .filter(TaskDefinition::isStored)
+                .map(TaskDefinition::name)
+                .toList();
     }
 
     /**

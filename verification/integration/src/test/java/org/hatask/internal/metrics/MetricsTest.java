@@ -30,6 +30,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskTimeoutException;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;
@@ -43,6 +44,8 @@ import org.springframework.context.annotation.Configuration;
 /** Tests the metrics that Prometheus scrapes from a cluster. Node n1 is the master, and n2 has one thread for remote calls. */
 @Timeout(180)
 class MetricsTest {
+
+    private static final CountDownLatch REPORTS_MAY_FINISH = new CountDownLatch(1);
 
     static class Desk {
 
@@ -83,7 +86,11 @@ class MetricsTest {
         }
 
         @HaTask(delivery = Delivery.DURABLE)
-        public void report(String name) {}
+        public void report(String name) throws InterruptedException {
+            if (name.equals("blocked")) {
+                REPORTS_MAY_FINISH.await();
+            }
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -315,6 +322,23 @@ class MetricsTest {
             assertThat(after.sum("ha_durable_age_seconds")).isLessThan(5);
         });
         assertThat(durableExecutions()).isEqualTo(executed + 1);
+    }
+
+    @Test
+    void theBacklogCountsTheDueTasksThatAreNotPaused() {
+        TaskManager manager = nodes.bean("n1", TaskManager.class);
+        for (int i = 0; i < 150; i++) {
+            nodes.bean("n1", HaTasks.class).submit("desk.report", "blocked");
+        }
+        try {
+            await().until(() -> scrape("n1").sum("ha_durable_backlog", "task=desk.report") > 0);
+            manager.pause("desk.report");
+            await().until(() -> scrape("n1").sum("ha_durable_backlog", "task=desk.report") == 0);
+        } finally {
+            REPORTS_MAY_FINISH.countDown();
+            manager.resume("desk.report");
+        }
+        await().until(() -> scrape("n1").sum("ha_durable_tasks", "state=succeeded") >= 150);
     }
 
     private static double durableExecutions() {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.text.OneLine;
@@ -83,9 +84,9 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                  ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
             """.formatted(TaskTables.hash(":signature"));
 
-    /** Selects for how many milliseconds the first task of a queue has been due. */
-    private static final String OLDEST_DUE = """
-            SELECT {now} - MIN(GREATEST(ready_at, 0)) FROM (
+    /** Selects for how many milliseconds the first task of a queue has been due, and the number of due tasks. */
+    private static final String DUE = """
+            SELECT {now} - MIN(GREATEST(ready_at, 0)), COUNT(*) FROM (
                 {first :atMost SELECT ready_at, outdated_at FROM {tasks} {index ready}
                  WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at BETWEEN {earliest} AND {now}
                  ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
@@ -152,15 +153,24 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 }
             }
         }
-        return new TaskCounts(byTask, oldestDue(), unreadable);
+        List<Due> due = queues().stream().flatMap(queue -> due(queue).stream()).toList();
+        return new TaskCounts(
+                byTask,
+                due.stream().collect(Collectors.toMap(Due::task, Due::count, Long::sum)),
+                due.stream()
+                        .map(Due::longestWait)
+                        .max(Comparator.naturalOrder())
+                        .orElse(null),
+                unreadable);
     }
 
-    private @Nullable Duration oldestDue() {
-        return queues().stream()
-                .flatMap(queue -> queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
-                .max(Comparator.naturalOrder())
-                .map(Duration::ofMillis)
-                .orElse(null);
+    private record Due(String task, Duration longestWait, long count) {}
+
+    private Optional<Due> due(TaskQueue queue) {
+        return connections.queryOne(
+                DUE,
+                queue.parameters(),
+                row -> new Due(OneLine.of(queue.task()), Duration.ofMillis(row.getLong(1)), row.getLong(2)));
     }
 
     List<WaitingTasks> waiting() {
@@ -168,18 +178,20 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 .map(queue -> new WaitingTasks(
                         queue.task(),
                         queue.signature(),
-                        queryNumber(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
+                        connections
+                                .queryOne(QUEUE_LENGTH, queue.parameters(), row -> row.getLong(1))
+                                .orElse(0L)))
                 .filter(waiting -> waiting.count() > 0)
                 .toList();
     }
 
-    private Optional<Long> queryNumber(String sql, TaskQueue queue, int rowsAtMost) {
-        Map<String, ?> parameters = Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost);
-        return connections.queryOne(sql, parameters, row -> row.getLong(1));
-    }
-
     /** The waiting tasks of one name and signature. */
-    private record TaskQueue(String task, String signature, long hash) {}
+    private record TaskQueue(String task, String signature, long hash) {
+
+        Map<String, ?> parameters() {
+            return Map.of("task", task, "signature", signature, "atMost", TaskCounts.CAP);
+        }
+    }
 
     private List<TaskQueue> queues() {
         List<TaskQueue> queues = new ArrayList<>();
