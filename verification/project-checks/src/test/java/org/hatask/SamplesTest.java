@@ -154,7 +154,7 @@ class SamplesTest {
                 .collect(Collectors.toSet());
         variables.addAll(SECRETS.keySet());
         int found = 0;
-        for (Sample sample : Documentation.samples("yaml")) {
+        for (Sample sample : Documentation.samples("yaml", "ini")) {
             for (String variable : all(VARIABLE, sample.text())) {
                 found++;
                 if (!variables.contains(variable)) {
@@ -260,7 +260,7 @@ class SamplesTest {
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
-            case "kubectl" -> null;
+            case "kubectl", "docker", "systemctl" -> null;
             case "mvn" -> checkMavenCommand(words);
             case "curl" -> checkCurlCommand(command);
             case "java" ->

@@ -43,7 +43,7 @@ public final class NetworkNamespace implements AutoCloseable {
                 "--net",
                 "sh",
                 "-c",
-                "PATH=$PATH:/usr/sbin; ip link add a type veth peer name b && " + FORWARD
+                "PATH=$PATH:/usr/sbin; ip link add veth0 type veth peer name veth1 && " + FORWARD
                         + " && nft 'add table nat; add chain nat out { type nat hook postrouting priority 0; };"
                         + " add rule nat out masquerade'"));
         if (trial.status() != 0) {
