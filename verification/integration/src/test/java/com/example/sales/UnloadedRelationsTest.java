@@ -50,6 +50,7 @@ class UnloadedRelationsTest {
                         "anUnloadedRelationHasItsIdAndThrowsOnlyWhenUsed",
                         "copyingAManagedEntityRunsNoQuery",
                         "mergingACopyKeepsEverythingThatWasNotLoaded",
+                        "mergingARedactedCopyFailsInsteadOfErasingTheAttribute",
                         "loadedRelationsArriveWithTheirContent",
                         "anElementAddedToAnUnloadedCollectionIsNotLost",
                         "aLazyObjectThatIsItselfTheArgumentIsLoadedIfItsSessionIsOpen",

@@ -2,7 +2,6 @@ package org.hatask.internal.codec;
 
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
-import java.lang.ref.WeakReference;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -114,26 +113,5 @@ public final class KnownBeans implements ApplicationBeans, BeanPostProcessor, Pr
         return (name.startsWith("java.util.ImmutableCollections$") || name.startsWith("java.util.Collections$Empty"))
                 && (bean instanceof Collection<?> items && items.isEmpty()
                         || bean instanceof Map<?, ?> entries && entries.isEmpty());
-    }
-
-    private static final class WeakIdentity extends WeakReference<Object> {
-
-        private final int hash;
-
-        WeakIdentity(Object object, @Nullable ReferenceQueue<Object> queue) {
-            super(object, queue);
-            this.hash = System.identityHashCode(object);
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            Object object = get();
-            return other == this || object != null && other instanceof WeakIdentity that && that.refersTo(object);
-        }
     }
 }

@@ -38,6 +38,8 @@ final class ObjectShape extends Shape {
     private final @Nullable ContainerShape inheritedContainer;
     /** Serializes the source if the class is an event; otherwise null. */
     private final @Nullable EventSource eventSource;
+    /** Serializes the names of redacted fields if the class is a JPA entity; otherwise null. */
+    private final @Nullable OmittedAttributes omitted;
 
     ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
@@ -45,6 +47,7 @@ final class ObjectShape extends Shape {
         DeclaredType ancestor = nearestJdkSuperclass(type);
         boolean isEvent = ancestor.raw() == EventObject.class;
         this.eventSource = isEvent ? new EventSource(type.raw(), shapes) : null;
+        this.omitted = shapes.omittedAttributes(type.raw());
         this.inheritedContainer =
                 isEvent || STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
         this.constructor = new SerializationConstructor(type.raw(), isEvent ? Object.class : ancestor.raw(), List.of());
@@ -100,6 +103,9 @@ final class ObjectShape extends Shape {
         if (eventSource != null) {
             eventSource.write(out, (EventObject) value);
         }
+        if (omitted != null) {
+            omitted.write(out, fields, value);
+        }
         StateField.writeAll(out, fields, value);
     }
 
@@ -115,6 +121,11 @@ final class ObjectShape extends Shape {
         if (eventSource != null && EventSource.MEMBER.equals(in.json().currentName())) {
             in.json().nextToken();
             eventSource.read(in, object);
+            in.json().nextToken();
+        }
+        if (omitted != null && OmittedAttributes.MEMBER.equals(in.json().currentName())) {
+            in.json().nextToken();
+            omitted.read(in, object);
             in.json().nextToken();
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));

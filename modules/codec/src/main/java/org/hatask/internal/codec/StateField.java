@@ -105,6 +105,12 @@ final class StateField {
         }
     }
 
+    /** Returns whether the field has a value that the writer's {@link Redactor} omits. */
+    boolean isRedacted(StateWriter out, Object owner) throws ValueCodecException {
+        Object value = get(owner);
+        return value != null && out.filter(position, field, value) == null;
+    }
+
     /** Writes the field as a JSON member, unless its value is null. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
