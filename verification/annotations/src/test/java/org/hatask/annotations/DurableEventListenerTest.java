@@ -34,17 +34,25 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEvent;
+import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.modulith.events.ApplicationModuleListener;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionalEventPublisher;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** A durable listener is a transactional outbox. The application has JPA, and no event publication registry of Spring Modulith. */
 @HaClusterTest(
@@ -63,6 +71,8 @@ class DurableEventListenerTest {
 
     record Placed(String id, Object detail) {}
 
+    record Reserved(String id) {}
+
     @SuppressWarnings("serial")
     static class Shipped extends ApplicationEvent {
 
@@ -79,6 +89,12 @@ class DurableEventListenerTest {
         @ApplicationModuleListener
         @HaTask(name = "placed", delivery = Delivery.DURABLE, retry = @org.hatask.Retry(maxAttempts = 2))
         public void placed(Placed event) throws Exception {
+            Probe.run(event.id());
+        }
+
+        @TransactionalEventListener
+        @HaTask(delivery = Delivery.DURABLE)
+        public void reserved(Reserved event) throws Exception {
             Probe.run(event.id());
         }
 
@@ -285,5 +301,48 @@ class DurableEventListenerTest {
         assertThat(other.bean(HaTasks.class).list("placed", EnumSet.allOf(TaskState.class), null, 10))
                 .hasSize(1);
         assertThat(output.getAll()).containsOnlyOnce("listener placed " + WARNING);
+    }
+
+    @Test
+    void aReactiveTransactionThatCommitsOnAnEventLoopStoresItsEvent() {
+        new TransactionalEventPublisher(node.context())
+                .publishEvent(source -> new PayloadApplicationEvent<>(source, new Reserved(probe.id)))
+                .as(TransactionalOperator.create(new TransactionsWithoutResource())::transactional)
+                .subscribeOn(Schedulers.parallel())
+                .block();
+
+        probe.awaitRun();
+    }
+
+    @SuppressWarnings("serial")
+    private static final class TransactionsWithoutResource extends AbstractReactiveTransactionManager {
+
+        @Override
+        protected Object doGetTransaction(
+                org.springframework.transaction.reactive.TransactionSynchronizationManager manager) {
+            return new Object();
+        }
+
+        @Override
+        protected Mono<Void> doBegin(
+                org.springframework.transaction.reactive.TransactionSynchronizationManager manager,
+                Object transaction,
+                TransactionDefinition definition) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doCommit(
+                org.springframework.transaction.reactive.TransactionSynchronizationManager manager,
+                GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
+
+        @Override
+        protected Mono<Void> doRollback(
+                org.springframework.transaction.reactive.TransactionSynchronizationManager manager,
+                GenericReactiveTransaction status) {
+            return Mono.empty();
+        }
     }
 }

@@ -13,6 +13,8 @@ import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalApplicationListenerAdapter;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Submits a durable task when its event is published, so that the task is stored in the publishing transaction.
@@ -89,9 +91,26 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
 
     private void processIn(TransactionPhase laterPhase, ApplicationEvent event) {
         TransactionalApplicationListenerAdapter<ApplicationEvent> later =
-                new TransactionalApplicationListenerAdapter<>(this::processEvent);
+                new TransactionalApplicationListenerAdapter<>(this::processOffEventLoop);
         later.setTransactionPhase(laterPhase);
         later.onApplicationEvent(event);
+    }
+
+    /** A reactive transaction completes on the event loop of its driver, which must not wait for the task store. */
+    private void processOffEventLoop(ApplicationEvent event) {
+        if (!Schedulers.isInNonBlockingThread()) {
+            processEvent(event);
+            return;
+        }
+        Mono.fromRunnable(() -> processEvent(event))
+                .subscribeOn(Schedulers.boundedElastic())
+                .subscribe(
+                        null,
+                        error -> log.error(
+                                "An event of the durable listener {} could not be stored after its transaction, and is"
+                                        + " lost. Fix the cause, and publish the event again",
+                                task,
+                                error));
     }
 
     private void warnNotAtomic() {
