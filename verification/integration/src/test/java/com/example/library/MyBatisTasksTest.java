@@ -28,6 +28,8 @@ import org.apache.ibatis.transaction.jdbc.JdbcTransactionFactory;
 import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
+import org.hatask.OffRole;
+import org.hatask.Role;
 import org.hatask.TaskRejectedException;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -98,6 +100,9 @@ class MyBatisTasksTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void export() {}
+
+        @HaTask(role = Role.WORKER, offRole = OffRole.SKIP)
+        public void onWorker() {}
 
         @HaTask
         public Book find(int id) {
@@ -175,6 +180,16 @@ class MyBatisTasksTest {
 
         PageHelper.startPage(1, 2);
         assertThatExceptionOfType(TaskRejectedException.class).isThrownBy(books("caller")::export);
+        assertThat(PageHelper.getLocalPage()).isNull();
+    }
+
+    @Test
+    void aSkippedCallLeavesNoPage() {
+        Books onMaster = cluster.master().bean(Books.class);
+        PageHelper.startPage(1, 2);
+
+        onMaster.onWorker();
+
         assertThat(PageHelper.getLocalPage()).isNull();
     }
 

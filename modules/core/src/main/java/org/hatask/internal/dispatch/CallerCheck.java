@@ -14,7 +14,8 @@ public interface CallerCheck {
     void beforeCall(TaskDefinition task);
 
     /**
-     * Runs on the same thread after the dispatcher has returned or thrown, unless the task is durable.
+     * Runs on the same thread after the dispatcher has returned or thrown, unless the task is durable. Also runs,
+     * without {@link #beforeCall}, if the call is skipped or rejected because this node lacks the role.
      *
      * @param result the result, which is a future for an asynchronous task; null unless {@code returned}
      */

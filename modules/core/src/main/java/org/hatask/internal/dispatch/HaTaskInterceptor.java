@@ -190,6 +190,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             throws Throwable {
         // With SKIP or REJECT the call is never sent to another node, so this node must have the role.
         if (task.offRole() != OffRole.FORWARD && !hasRole(task, arguments(task, invocation), services)) {
+            services.checks().forEach(check -> check.afterCall(task, false, null));
             if (task.offRole() == OffRole.SKIP) {
                 return defaultResult(task);
             }

@@ -198,7 +198,7 @@ public final class PropagatedContext implements CallerContext {
         }
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             JsonNode value = values.get(String.valueOf(accessor.key()));
-            if (value != null) {
+            if (value != null && !isPropagatedSeparately(accessor)) {
                 set(accessor, value);
             }
         }
