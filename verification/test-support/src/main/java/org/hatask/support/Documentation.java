@@ -82,12 +82,12 @@ public final class Documentation {
         Set<String> tests = new TreeSet<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {
             for (Path module : modules.toList()) {
-                Path sources = module.resolve(module.endsWith("store-tests") ? "src" : "src/test/java");
+                Path sources = module.resolve(module.endsWith("store-tests") ? "src" : "src/test");
                 if (Files.isDirectory(sources)) {
                     try (Stream<Path> files = Files.walk(sources)) {
                         files.map(file -> file.getFileName().toString())
-                                .filter(name -> name.endsWith(".java"))
-                                .forEach(name -> tests.add(name.replace(".java", "")));
+                                .filter(name -> name.endsWith(".java") || name.endsWith(".kt"))
+                                .forEach(name -> tests.add(name.substring(0, name.lastIndexOf('.'))));
                     }
                 }
             }
