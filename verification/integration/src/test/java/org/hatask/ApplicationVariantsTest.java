@@ -152,7 +152,9 @@ class ApplicationVariantsTest {
         await().until(() -> another.master().isPresent() && another.isMaster());
         assertThat(another.members()).hasSize(1);
         assertThat(other.getBean(Desk.class).where()).isEqualTo("a");
-        String[] caller = {"ha.cluster=another", "ha.node.id=", "spring.main.web-application-type=none"};
+        String[] caller = {
+            "ha.cluster=another", "ha.node.id=", "ha.node.accepts-tasks=false", "spring.main.web-application-type=none"
+        };
         HaCluster first = nodes.start("caller 1", caller).getBean(HaCluster.class);
         ConfigurableApplicationContext second = nodes.start("caller 2", caller);
 

@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.time.Clock;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -479,8 +480,8 @@ public class HaAutoConfiguration {
     @Bean(initMethod = "start")
     MembershipMonitor haMembershipMonitor(
             Store store, ClusterState cluster, LinkTransport transport, RoleReadiness readiness, HaThreads threads) {
-        return new MembershipMonitor(
-                store, cluster, transport::links, () -> threads.events().execute(readiness::update));
+        return new MembershipMonitor(store, cluster, transport::links, Clock.systemUTC(), () -> threads.events()
+                .execute(readiness::update));
     }
 
     @Bean

@@ -214,7 +214,8 @@ public record HaProperties(
     /**
      * Properties of this node.
      *
-     * @param id name of this node, which must stay the same after a restart. Defaults to host and port
+     * @param id name of this node, which must be unique among the running nodes. Defaults to the name of the machine
+     *     and the port
      * @param host host name or address at which other nodes reach this node. Defaults to server.address if set, to the
      *     loopback address if all nodes are on this machine, and otherwise to the first non-loopback address
      * @param port port at which other nodes reach this node, if a container or a proxy maps the web server's port.

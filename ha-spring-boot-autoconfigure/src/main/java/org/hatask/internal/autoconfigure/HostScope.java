@@ -28,9 +28,8 @@ enum HostScope {
         if (address.matches("169\\.254(\\.\\d+){2}|fe[89ab].:.*")) {
             return LINK_LOCAL;
         }
-        // These are the default networks of Docker and Podman. Compose uses the networks that follow Docker's, but so
-        // do
-        // servers and pods. 172.31 is the default network of AWS.
+        // Docker and Podman use these networks by default. Servers and pods also use the networks of Compose.
+        // 172.31 is excluded, because it is the default network of AWS.
         boolean isDefaultBridge = address.matches("(172\\.17|10\\.88)(\\.\\d+){2}|10\\.0\\.2\\.100");
         boolean isComposeBridge = address.matches("172\\.(1[89]|2\\d|30)(\\.\\d+){2}");
         return isDefaultBridge && kind != Machine.Kind.POD || isComposeBridge && kind == Machine.Kind.CONTAINER

@@ -51,7 +51,7 @@ final class NodeIdentity {
         this.machine = Machine.detect(context.getEnvironment());
         this.hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
         this.host = host(properties, endpoint.isOnThisMachine(), context.getEnvironment());
-        this.id = id(properties, context.getEnvironment());
+        this.id = id(properties);
     }
 
     private static byte[] randomBytes() {
@@ -91,14 +91,20 @@ final class NodeIdentity {
      * otherwise the name of the {@link Machine}, because a detected address may be in use on other hosts too. With a
      * random port or without a web server, no stable id exists, so the incarnation replaces the port.
      */
-    private String id(HaProperties.NodeProperties properties, Environment environment) {
+    private String id(HaProperties.NodeProperties properties) {
         if (StringUtils.hasText(properties.id())) {
             return properties.id();
         }
-        String port = Objects.toString(properties.port(), environment.getProperty("server.port", "8080"));
-        boolean hasFixedPort = EmbeddedServer.willListen(context) && !port.equals("0");
         String name = hasConfiguredHost() && hostScope() == HostScope.ROUTABLE ? host : machine.name();
-        return name.replaceAll("[^A-Za-z0-9._-]", "_") + ":" + (hasFixedPort ? port : incarnation.substring(0, 8));
+        return name.replaceAll("[^A-Za-z0-9._-]", "_") + ":"
+                + Objects.requireNonNullElse(fixedPort(), incarnation.substring(0, 8));
+    }
+
+    /** Returns the announced port, or null if the port is random or the node has no web server. */
+    private @Nullable String fixedPort() {
+        String port =
+                Objects.toString(properties.port(), context.getEnvironment().getProperty("server.port", "8080"));
+        return EmbeddedServer.willListen(context) && !port.equals("0") ? port : null;
     }
 
     private boolean hasConfiguredHost() {
@@ -122,12 +128,12 @@ final class NodeIdentity {
                     announced.uri(),
                     scope.description());
         }
-        boolean hasStableId = StringUtils.hasText(properties.id())
-                || hasConfiguredHost() && scope == HostScope.ROUTABLE
-                || machine.kind() == Machine.Kind.SERVER;
-        if (manualElection && !hasStableId) {
+        boolean hasStableName =
+                hasConfiguredHost() && scope == HostScope.ROUTABLE || machine.kind() == Machine.Kind.SERVER;
+        boolean hasStableId = StringUtils.hasText(properties.id()) || hasStableName && fixedPort() != null;
+        if (manualElection && announced.mayBecomeMaster() && !hasStableId) {
             log.warn(
-                    "Node {} has a default id, which can change when its container is replaced. If this node is the"
+                    "Node {} has a default id, which can change with a restart or a new container. If this node is the"
                             + " appointed master, the cluster then has no master until an operator promotes a node. Set ha.node.id",
                     id);
         }

@@ -13,9 +13,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * Keeps web traffic away from a node that should not serve it. The readiness is "refusing traffic" while this node is
- * not a member (an outage of the store keeps the last known members), while the node is drained by an operator or rejected for conflicting task declarations, and while
- * the node is a backup in the primary-backup topology. Spring Boot marks the application as ready after startup. This
- * class revokes that state when necessary and restores the state afterwards.
+ * not a member, is drained by an operator, is rejected for conflicting task declarations, or is a backup in the
+ * primary-backup topology. During an outage of the store, the last known members count. Spring Boot marks the
+ * application as ready after startup. This class revokes that state when necessary and restores the state afterwards.
  *
  * <p>The monitor of this object guards the fields and orders the published changes.
  */

@@ -210,6 +210,30 @@ class RecentEventsTest {
     }
 
     @Test
+    void aCommandThatOnlyCallsTasksReplacesNoLostNode() {
+        Node command = aNode("command", "c").acceptsTasks(false).build();
+        members(n1);
+        members(n1, command);
+        assertThat(missing()).containsExactly("n2");
+
+        members(n1);
+        members(n1, node("pod-a", "d"));
+        assertThat(missing()).containsExactly("command");
+    }
+
+    @Test
+    void anEarlierScaleDownDoesNotUseUpTheReplacementOfAKilledNode() {
+        members(n1, n2, node("n3", "c"));
+        leaving.add("c");
+        members(n1, n2);
+        now = NOON.plusSeconds(600);
+        Node replacement = aNode("pod-a", "d").startedAt(now).build();
+        members(n1, n2, replacement);
+        members(n1, replacement);
+        assertThat(missing()).containsExactly("n3");
+    }
+
+    @Test
     void aRollingUpdateMayKillTheOldNodeAfterStartingTheNewOne() {
         now = NOON.plusSeconds(3600);
         Node next = aNode("pod-a", "c").startedAt(now).build();

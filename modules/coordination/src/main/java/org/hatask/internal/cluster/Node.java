@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Describes one running application. Each node publishes this description in the coordination store, which makes the node a member of the
  * cluster. A link is the connection over which one node calls the tasks of another.
  *
- * @param id the name of the node, which survives a restart
+ * @param id the name of the node, which may survive a restart
  * @param incarnation a random value that identifies one run of the process
  * @param uri the address of the node's application, without the path of the link; only the host if the node has no web server
  * @param state whether the node is up, stopping or drained

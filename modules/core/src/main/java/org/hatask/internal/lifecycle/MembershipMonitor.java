@@ -1,6 +1,8 @@
 package org.hatask.internal.lifecycle;
 
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The node is <em>evicted</em>: it has no session with the coordination store, while the heartbeats of another node
  *       report a valid master lease. The store is therefore running, and has removed this node. During an outage of the
  *       store no master has a lease, so no node counts as evicted.
- *   <li>Another member announces the same address, so that callers reach at most one of the two nodes.
+ *   <li>Another member accepts links at the same address, so that callers reach at most one of the two nodes.
  * </ul>
  *
  * <p>A fault counts after it has lasted for two session timeouts. By then, the lease of a master has expired in an outage,
@@ -35,16 +37,22 @@ public final class MembershipMonitor {
     private final Store store;
     private final ClusterState cluster;
     private final Supplier<List<LinkInfo>> links;
+    private final Clock clock;
     private final Runnable onEvictionChanged;
     private long checksWhileOthersConnected;
     private long checksWithSharedAddress;
 
     /** @param onEvictionChanged called when {@link ClusterState#isEvicted()} has changed; must not block */
     public MembershipMonitor(
-            Store store, ClusterState cluster, Supplier<List<LinkInfo>> links, Runnable onEvictionChanged) {
+            Store store,
+            ClusterState cluster,
+            Supplier<List<LinkInfo>> links,
+            Clock clock,
+            Runnable onEvictionChanged) {
         this.store = store;
         this.cluster = cluster;
         this.links = links;
+        this.clock = clock;
         this.onEvictionChanged = onEvictionChanged;
     }
 
@@ -62,10 +70,7 @@ public final class MembershipMonitor {
 
     private void checkEviction() {
         boolean disconnected = store.session() == null && !cluster.isRejected();
-        // A node reports epoch 0 while it holds no valid master lease.
-        boolean othersConnected = disconnected
-                && links.get().stream()
-                        .anyMatch(link -> link.report() != null && link.report().epoch() != 0);
+        boolean othersConnected = disconnected && links.get().stream().anyMatch(this::reportsMasterLease);
         checksWhileOthersConnected = othersConnected ? checksWhileOthersConnected + 1 : 0;
         boolean evicted = disconnected && (cluster.isEvicted() || checksWhileOthersConnected > CHECKS_TO_CONFIRM);
         if (evicted != cluster.isEvicted()) {
@@ -82,11 +87,21 @@ public final class MembershipMonitor {
         }
     }
 
+    private boolean reportsMasterLease(LinkInfo link) {
+        // The link to a master that has failed together with the store keeps its last report until the link times out.
+        Instant oldest = clock.instant().minus(store.sessionTimeout());
+        // A node reports epoch 0 while it holds no valid master lease.
+        return link.report() != null
+                && link.report().epoch() != 0
+                && link.lastSeen().isAfter(oldest);
+    }
+
     private void checkAddress() {
         ClusterView view = cluster.view();
         Node self = view.self();
         List<String> others = view.members().stream()
-                .filter(node -> node.acceptsLinks() && node.uri().equals(self.uri()))
+                .filter(node ->
+                        self.acceptsLinks() && node.acceptsLinks() && node.uri().equals(self.uri()))
                 .filter(node -> node.state() != NodeState.DRAINING && !node.id().equals(self.id()))
                 .map(Node::id)
                 .toList();

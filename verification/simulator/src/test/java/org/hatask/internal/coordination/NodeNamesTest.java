@@ -3,14 +3,17 @@ package org.hatask.internal.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.internal.cluster.NodeBuilder;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -103,6 +106,7 @@ class NodeNamesTest {
                         worker.connection.store(),
                         worker.state,
                         () -> List.of(linkTo(master)),
+                        Clock.fixed(Instant.EPOCH, ZoneOffset.UTC),
                         () -> evicted.set(worker.state.isEvicted()))
                 .start();
 
@@ -122,6 +126,39 @@ class NodeNamesTest {
         assertThat(evicted).hasValue(false);
     }
 
+    @Test
+    void theLastHeartbeatOfAMasterThatFailsWithTheStoreEvictsNoNode() {
+        createCluster(true, ElectionStrategy.OLDEST);
+        SimulatedNode master = join("n1");
+        SimulatedNode worker = join("n2");
+        LinkInfo silent = linkTo(master);
+        assertThat(silent.report().epoch()).isPositive();
+        Clock later = Clock.fixed(silent.lastSeen().plus(SESSION.multipliedBy(2)), ZoneOffset.UTC);
+        new MembershipMonitor(worker.connection.store(), worker.state, () -> List.of(silent), later, () -> {}).start();
+
+        scenario.store.stop(false);
+        scenario.pass(SESSION.multipliedBy(10));
+
+        assertThat(worker.state.isEvicted()).isFalse();
+    }
+
+    @Test
+    void aNodeWithoutLinksReportsNoSharedAddress() {
+        createCluster(false, ElectionStrategy.OLDEST);
+        SimulatedNode first = join("n1");
+        SimulatedNode second = join("n2");
+        Store store = first.connection.store();
+        new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
+
+        first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())
+                .at(second.node.uri())
+                .build()
+                .withLinks(NodeLinks.NONE));
+        scenario.pass(SESSION.multipliedBy(4));
+
+        assertThat(store.problems().summary()).isNull();
+    }
+
     private static LinkInfo linkTo(SimulatedNode peer) {
         NodeReport report = NodeReport.capture(0, List.of(), null, List.of()).withEpoch(peer.heldEpoch());
         return new LinkInfo(
@@ -134,7 +171,7 @@ class NodeNamesTest {
         SimulatedNode first = join("n1");
         SimulatedNode second = join("n2");
         Store store = first.connection.store();
-        new MembershipMonitor(store, first.state, List::of, () -> {}).start();
+        new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
 
         first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())
                 .at(second.node.uri().toString())
