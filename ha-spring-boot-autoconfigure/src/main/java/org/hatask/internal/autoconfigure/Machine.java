@@ -66,6 +66,15 @@ record Machine(String hostName, String machineId, String macAddress, String netw
                 + hash(machineId + macAddress + (isUnique ? "" : networkStack)).substring(0, 8);
     }
 
+    /**
+     * Returns whether a configured host belongs only to this machine. Kubernetes gives the IP address of a deleted pod to
+     * another pod, which must not inherit a drain.
+     */
+    boolean isIdentifiedBy(String host) {
+        boolean isPodAddress = kind == Kind.POD && host.matches("[\\d.]+|.*:.*");
+        return !isPodAddress && HostScope.of(host, kind) == HostScope.ROUTABLE;
+    }
+
     /** Returns whether the host name is the id of a Docker container, or the name of a pod of a Deployment or StatefulSet. */
     private boolean hasGeneratedHostName() {
         return switch (kind) {

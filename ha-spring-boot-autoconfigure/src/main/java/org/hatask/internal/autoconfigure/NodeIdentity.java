@@ -87,7 +87,7 @@ final class NodeIdentity {
     }
 
     /**
-     * Returns the configured id, or a name and the port. The name is {@code ha.node.host} if that is routable, and
+     * Returns the configured id, or a name and the port. The name is {@code ha.node.host} if that is suitable, and
      * otherwise the name of the {@link Machine}, because a detected address may be in use on other hosts too. With a
      * random port or without a web server, no stable id exists, so the incarnation replaces the port.
      */
@@ -95,7 +95,7 @@ final class NodeIdentity {
         if (StringUtils.hasText(properties.id())) {
             return properties.id();
         }
-        String name = hasConfiguredHost() && hostScope() == HostScope.ROUTABLE ? host : machine.name();
+        String name = isNamedByHost() ? host : machine.name();
         return name.replaceAll("[^A-Za-z0-9._-]", "_") + ":"
                 + Objects.requireNonNullElse(fixedPort(), incarnation.substring(0, 8));
     }
@@ -109,6 +109,10 @@ final class NodeIdentity {
 
     private boolean hasConfiguredHost() {
         return StringUtils.hasText(properties.host());
+    }
+
+    private boolean isNamedByHost() {
+        return hasConfiguredHost() && machine.isIdentifiedBy(host);
     }
 
     private HostScope hostScope() {
@@ -128,8 +132,7 @@ final class NodeIdentity {
                     announced.uri(),
                     scope.description());
         }
-        boolean hasStableName =
-                hasConfiguredHost() && scope == HostScope.ROUTABLE || machine.kind() == Machine.Kind.SERVER;
+        boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
         boolean hasStableId = StringUtils.hasText(properties.id()) || hasStableName && fixedPort() != null;
         if (manualElection && announced.mayBecomeMaster() && !hasStableId) {
             log.warn(

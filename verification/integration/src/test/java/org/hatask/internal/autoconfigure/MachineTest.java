@@ -38,6 +38,19 @@ class MachineTest {
                 .isEqualTo(hostName);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.1,SERVER,true",
+        "172.17.0.2,CONTAINER,false",
+        "10.244.1.7,POD,false",
+        "fd00::7,POD,false",
+        "desk-0.desk-nodes,POD,true"
+    })
+    void onlyAHostThatNoOtherMachineGetsIdentifiesAMachine(String host, Kind kind, boolean identifies) {
+        assertThat(new Machine("app", "", "", "boot", kind).isIdentifiedBy(host))
+                .isEqualTo(identifies);
+    }
+
     @Test
     void thisMachineIsDetectedAlikeEachTime() {
         assertThat(Machine.detect(new MockEnvironment())).isEqualTo(Machine.detect(new MockEnvironment()));
