@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,6 +26,7 @@ import org.springframework.context.i18n.LocaleContextHolder;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.context.support.DelegatingMessageSource;
 import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -37,15 +39,19 @@ final class ThreadLocalWarning implements CallerCheck {
 
     private static final Logger log = LoggerFactory.getLogger(ThreadLocalWarning.class);
 
+    private static final String REQUEST_HOLDER = "org.springframework.web.context.request.RequestContextHolder";
+
     /**
      * A thread-local to check.
      *
      * @param value returns the value of the current thread, or null if a task would see the same value
+     * @param remedy the sentence of the warning that says what to change
      */
-    private record Holder(String name, Supplier<@Nullable Object> value, Set<String> reportedTasks) {
+    private record Holder(String name, Supplier<@Nullable Object> value, String remedy, Set<String> reportedTasks) {
 
         Holder(String name, Supplier<@Nullable Object> value) {
-            this(name, value, ConcurrentHashMap.newKeySet());
+            this(name, value, "If the task needs the value, pass it as an argument, or register the thread-local with Micrometer's"
+ + " ContextRegistry (see docs/context.md)", ConcurrentHashMap.newKeySet());
         }
     }
 
@@ -78,7 +84,21 @@ final class ThreadLocalWarning implements CallerCheck {
         if (messages != null && !(messages instanceof DelegatingMessageSource)) {
             found.add(new Holder("LocaleContextHolder", ThreadLocalWarning::foreignLocale));
         }
+        List<String> requestReaders = ThreadLocalFields.requestReaders(packages, loader);
+        if (!requestReaders.isEmpty() && ClassUtils.isPresent(REQUEST_HOLDER, loader)) {
+            found.add(requestHolder(requestReaders, loader));
+        }
         holders = List.copyOf(found);
+    }
+
+    private static Holder requestHolder(List<String> readers, ClassLoader loader) {
+        Method getRequest = ClassUtils.getMethod(ClassUtils.resolveClassName(REQUEST_HOLDER, loader), "getRequestAttributes");
+        return new Holder(
+                "RequestContextHolder",
+                () -> ReflectionUtils.invokeMethod(getRequest, null),
+                "If the task or one of its aspects uses " + String.join(" or ", readers)
+                        + ", that code finds no web request. Read the request in the caller, and pass the values as arguments",
+                ConcurrentHashMap.newKeySet());
     }
 
     private static Stream<ThreadLocal<?>> instances(Field field, ConfigurableListableBeanFactory beans) {
@@ -146,11 +166,10 @@ final class ThreadLocalWarning implements CallerCheck {
             if (value != null && holder.reportedTasks().add(task.name()) && !isRegistered(value)) {
                 log.warn(
                         "Task {} is called while the thread-local {} is set. The task runs on another thread and does"
-                                + " not see the value. If the task needs the value, pass it as an argument, or register the"
-                                + " thread-local with Micrometer's ContextRegistry (see docs/context.md). To disable this check,"
-                                + " set logging.level.{}=ERROR",
+                                + " not see the value. {}. To disable this check, set logging.level.{}=ERROR",
                         task,
                         holder.name(),
+                        holder.remedy(),
                         log.getName());
             }
         }

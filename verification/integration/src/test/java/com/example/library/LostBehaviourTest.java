@@ -42,6 +42,7 @@ import org.springframework.context.i18n.LocaleContextHolder;
 import org.springframework.context.support.StaticMessageSource;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
@@ -49,6 +50,8 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 import reactor.core.publisher.Mono;
 
 /** Checks the warnings about behaviour that a method loses as a task. Every task runs on another node than its caller. */
@@ -134,6 +137,12 @@ class LostBehaviourTest {
 
         public Mono<String> reserve() {
             return Mono.just("reserved");
+        }
+
+        public String auditedUser() {
+            return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes attributes
+                    ? attributes.getRequest().getRemoteUser()
+                    : "system";
         }
 
         public Reader reader() {
@@ -302,6 +311,22 @@ class LostBehaviourTest {
                 .containsOnlyOnce(warning + getClass().getName() + ".SOURCE")
                 .containsOnlyOnce(warning + "LocaleContextHolder");
         assertThat(FORMATS).as("objects that the check has created").hasValue(0);
+    }
+
+    @Test
+    void aWebRequestThatTheApplicationReadsIsReported(CapturedOutput output) {
+        String warning = "Task desk.auditedUser is called while the thread-local RequestContextHolder is set";
+        desk.auditedUser();
+        assertThat(output).doesNotContain(warning);
+        try {
+            RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest()));
+            assertThat(desk.auditedUser()).isEqualTo("system");
+            desk.auditedUser();
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
+
+        assertThat(output.toString()).containsOnlyOnce(warning).contains("aspects uses " + Desk.class.getName() + ",");
     }
 
     @Test
