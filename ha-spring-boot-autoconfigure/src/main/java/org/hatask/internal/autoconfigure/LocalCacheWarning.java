@@ -119,7 +119,8 @@ final class LocalCacheWarning implements BeanPostProcessor {
     /** Checks the tasks' own methods, so that the warning appears at startup and on nodes that execute no tasks. */
     void checkTasks(TaskRegistry tasks) {
         for (TaskDefinition task : tasks.all()) {
-            if (beans.getSingleton(task.beanName()) instanceof Advised advised) {
+            // The singleton of a repository or a mapper is a FactoryBean, whose product has the advice.
+            if (beans.containsSingleton(task.beanName()) && beans.getBean(task.beanName()) instanceof Advised advised) {
                 Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(advised), advised);
                 Stream.of(advised.getAdvisors())
                         .map(Advisor::getAdvice)

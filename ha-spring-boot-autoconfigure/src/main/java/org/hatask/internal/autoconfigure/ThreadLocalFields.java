@@ -59,12 +59,17 @@ final class ThreadLocalFields {
      * null in a task, whereas Spring's other ways to get the request throw.
      */
     static List<String> requestReaders(List<String> packages, ClassLoader loader) {
-        return scans(packages, loader).flatMap(scan -> scan.requestReaders().stream()).distinct().sorted().toList();
+        return scans(packages, loader)
+                .flatMap(scan -> scan.requestReaders().stream())
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     private static Stream<Scan> scans(List<String> packages, ClassLoader loader) {
         return packages.stream()
-                .map(name -> SCANS.computeIfAbsent(List.of(System.identityHashCode(loader), name), key -> scan(name, loader)));
+                .map(name -> SCANS.computeIfAbsent(
+                        List.of(System.identityHashCode(loader), name), key -> scan(name, loader)));
     }
 
     private static Stream<Field> fields(String className, ClassLoader loader) {
@@ -90,7 +95,8 @@ final class ThreadLocalFields {
                 addIfHolder(reader, holders);
                 // The constant pool has the names of every class and method that the code refers to.
                 String constants = new String(classFile, 0, reader.header, StandardCharsets.ISO_8859_1);
-                if (constants.contains("web/context/request/RequestContextHolder") && constants.contains("getRequestAttributes")) {
+                if (constants.contains("web/context/request/RequestContextHolder")
+                        && constants.contains("getRequestAttributes")) {
                     requestReaders.add(name);
                 }
             }

@@ -50,8 +50,12 @@ final class ThreadLocalWarning implements CallerCheck {
     private record Holder(String name, Supplier<@Nullable Object> value, String remedy, Set<String> reportedTasks) {
 
         Holder(String name, Supplier<@Nullable Object> value) {
-            this(name, value, "If the task needs the value, pass it as an argument, or register the thread-local with Micrometer's"
- + " ContextRegistry (see docs/context.md)", ConcurrentHashMap.newKeySet());
+            this(
+                    name,
+                    value,
+                    "If the task needs the value, pass it as an argument, or register the thread-local with Micrometer's"
+                            + " ContextRegistry (see docs/context.md)",
+                    ConcurrentHashMap.newKeySet());
         }
     }
 
@@ -92,7 +96,8 @@ final class ThreadLocalWarning implements CallerCheck {
     }
 
     private static Holder requestHolder(List<String> readers, ClassLoader loader) {
-        Method getRequest = ClassUtils.getMethod(ClassUtils.resolveClassName(REQUEST_HOLDER, loader), "getRequestAttributes");
+        Method getRequest =
+                ClassUtils.getMethod(ClassUtils.resolveClassName(REQUEST_HOLDER, loader), "getRequestAttributes");
         return new Holder(
                 "RequestContextHolder",
                 () -> ReflectionUtils.invokeMethod(getRequest, null),

@@ -20,6 +20,7 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.FactoryBean;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -44,6 +45,8 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
@@ -90,6 +93,28 @@ class LostBehaviourTest {
         }
     }
 
+    static class Authors {
+        @HaTask
+        @Cacheable("authors")
+        public String author(int id) {
+            return "Austen";
+        }
+    }
+
+    /** Creates its bean as Spring Data creates a repository. */
+    static class AuthorsFactory implements FactoryBean<Authors> {
+
+        @Override
+        public Authors getObject() {
+            return new Authors();
+        }
+
+        @Override
+        public Class<?> getObjectType() {
+            return Authors.class;
+        }
+    }
+
     @HaTask
     static class Desk implements Titles {
 
@@ -132,6 +157,15 @@ class LostBehaviourTest {
 
         public void lend() {}
 
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void audit() {}
+
+        @jakarta.transaction.Transactional(jakarta.transaction.Transactional.TxType.NOT_SUPPORTED)
+        public void ping() {}
+
+        @Transactional
+        public void renew() {}
+
         @HaTask(delivery = Delivery.DURABLE)
         public void remind() {}
 
@@ -155,6 +189,11 @@ class LostBehaviourTest {
     @AutoConfigurationPackage
     @EnableCaching(proxyTargetClass = true)
     static class Application {
+
+        @Bean
+        AuthorsFactory authors() {
+            return new AuthorsFactory();
+        }
 
         @Bean
         Shelves shelves() {
@@ -217,6 +256,7 @@ class LostBehaviourTest {
     void anInProcessCacheOfATaskIsReportedAtStartup(CapturedOutput output) {
         assertThat(startupLog)
                 .containsOnlyOnce("Task desk.title uses the in-process cache titles")
+                .containsOnlyOnce("Task authors.author uses the in-process cache authors")
                 .containsOnlyOnce("Task desk.rename uses the in-process cache lists, titles");
         int before = output.length();
 
@@ -272,6 +312,21 @@ class LostBehaviourTest {
         writing.executeWithoutResult(status -> desk.lend());
         writing.executeWithoutResult(status -> desk.lend());
         assertThat(output.toString()).containsOnlyOnce("Task desk.lend is called inside a writing transaction");
+    }
+
+    @Test
+    void aMethodThatNeverJoinsItsCallersTransactionIsNotReported(CapturedOutput output) {
+        var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
+
+        new TransactionTemplate(manager).executeWithoutResult(status -> {
+            desk.audit();
+            desk.ping();
+            desk.renew();
+        });
+
+        assertThat(output)
+                .contains("Task desk.renew is called inside")
+                .doesNotContain("Task desk.audit is called inside", "Task desk.ping is called inside");
     }
 
     @Test
