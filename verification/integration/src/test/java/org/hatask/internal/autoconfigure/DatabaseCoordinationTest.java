@@ -118,8 +118,9 @@ class DatabaseCoordinationTest {
     }
 
     @Test
-    void nodesOfADatabaseElsewhereNeedAKey() {
+    void webApplicationsOfADatabaseElsewhereNeedAKey() {
         bare.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:tcp://db.invalid:1/x", "sa", ""))
+                .withBean(EmbeddedServer.class, () -> () -> null)
                 .run(context -> assertThat(cure(context.getStartupFailure()))
                         .contains("ha.security.key, or")
                         .doesNotContain("ha.zookeeper"));
