@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any exception is allowed where an exception is declared. A class is <em>foreign</em> if it belongs to neither the
  * JDK, the application nor the signature. The fields of a foreign exception are <em>restricted</em>: their declared
- * types allow no further classes, except enums and {@link #LIBRARY_VALUES}.
+ * types allow no further classes, except enums, subclasses of Spring's {@code ProblemDetail} and
+ * {@link #LIBRARY_VALUES}.
  */
 final class AllowedClasses {
 
@@ -33,6 +34,8 @@ final class AllowedClasses {
     private static final Pattern ARRAY = Pattern.compile("\\[{1,8}(?:L(.+);|[A-Z])");
 
     private static final Pattern CLASS_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-]{1,300}");
+
+    private static final String PROBLEM_DETAIL = "org.springframework.http.ProblemDetail";
 
     /** Data classes that common exceptions and library interfaces need, with their nested classes. Their fields are restricted. */
     private static final Set<String> LIBRARY_VALUES = Set.of(
@@ -48,7 +51,7 @@ final class AllowedClasses {
             "org.springframework.http.HttpMethod",
             "org.springframework.http.HttpStatus",
             "org.springframework.http.MediaType",
-            "org.springframework.http.ProblemDetail",
+            PROBLEM_DETAIL,
             "org.springframework.http.ReadOnlyHttpHeaders",
             "org.springframework.security.authorization.AuthorizationDecision",
             "org.springframework.security.core.authority.SimpleGrantedAuthority",
@@ -131,7 +134,7 @@ final class AllowedClasses {
                     case JDK, APPLICATION, SIGNATURE, LIBRARY_VALUE_OF_SIGNATURE -> true;
                     case LIBRARY_VALUE -> restricted || !JdkTypes.isJdkClass(declared);
                     case FOREIGN_EXCEPTION -> isThrowable(declared);
-                    case FOREIGN_VALUE -> restricted ? actual == declared && actual.isEnum() : covers(declared, actual);
+                    case FOREIGN_VALUE -> restricted ? isPlainData(declared, actual) : covers(declared, actual);
                     case FOREIGN_SERVICE -> false;
                 };
         if (!allowed) {
@@ -193,6 +196,7 @@ final class AllowedClasses {
         String packageName = name.substring(0, Math.max(0, name.lastIndexOf('.')));
         return name.startsWith("java.")
                 || isThrowable(declared)
+                || isProblemDetail(declared)
                 || isApplicationPackage(packageName)
                 || signatureByPackage.containsKey(packageName)
                 || declared.getPackageName().equals(packageName)
@@ -242,6 +246,16 @@ final class AllowedClasses {
     /** Returns whether {@code type} is the declared type, or a subtype in the same package. */
     private static boolean covers(Class<?> declared, Class<?> type) {
         return declared.isAssignableFrom(type) && declared.getPackageName().equals(type.getPackageName());
+    }
+
+    /** Returns whether a restricted field may hold an instance of this foreign class. */
+    private static boolean isPlainData(Class<?> declared, Class<?> type) {
+        return type.isEnum() ? type == declared : isProblemDetail(declared) && declared.isAssignableFrom(type);
+    }
+
+    /** Libraries extend this class of Spring, and an {@code ErrorResponseException} is unusable without its body. */
+    private static boolean isProblemDetail(@Nullable Class<?> type) {
+        return type != null && (type.getName().equals(PROBLEM_DETAIL) || isProblemDetail(type.getSuperclass()));
     }
 
     private boolean isApplicationPackage(String name) {

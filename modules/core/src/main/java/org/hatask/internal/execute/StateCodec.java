@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.hatask.RemoteTaskException;
@@ -45,6 +46,7 @@ public final class StateCodec implements ArgumentCodec {
     private static final JsonFactory JSON = new JsonFactory();
 
     private final StateFormat format;
+    private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
 
     /** The formats for the values of one task, which are created once. */
@@ -259,6 +261,14 @@ public final class StateCodec implements ArgumentCodec {
         }
         if (parts[2] instanceof Throwable error && error.getClass().getName().equals(types.get(0))) {
             return new Outcome.Failed(error, types);
+        }
+        if (tasksWithLostExceptions.add(task.name())) {
+            log.warn(
+                    "Task {} threw {}, which cannot be restored on this node. The caller gets a RemoteTaskException, so"
+                            + " catch blocks and exception handlers for the original class do not apply. Catch the exception"
+                            + " in the task, and throw an exception of the application",
+                    task,
+                    types.get(0));
         }
         RemoteTaskException remote = new RemoteTaskException(
                 "Task " + task + " failed on node " + nodeId + " with " + types.get(0)
