@@ -48,6 +48,8 @@ class HaWarningsConfiguration {
             if (event.getApplicationContext() == context
                     && !registrar.registry().all().isEmpty()) {
                 caches.checkTasks(registrar.registry());
+                new UnannotatedCacheWarning(context.getBeanFactory())
+                        .check(registrar.registry().all());
                 threadLocals.findHolders(context.getBeanFactory());
             }
         };

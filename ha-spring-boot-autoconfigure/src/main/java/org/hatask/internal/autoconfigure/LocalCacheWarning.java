@@ -195,8 +195,12 @@ final class LocalCacheWarning implements BeanPostProcessor {
     }
 
     /** Examines the native cache, because decorators and composite managers pass it through. */
-    private static boolean isInProcess(Cache cache) {
-        Class<?> type = cache.getNativeCache().getClass();
+    static boolean isInProcess(Cache cache) {
+        return isInProcess(cache.getNativeCache().getClass());
+    }
+
+    /** Returns whether the class belongs to a cache library that keeps its entries in one process. */
+    static boolean isInProcess(Class<?> type) {
         boolean mayBeClustered = type.getName().startsWith("org.ehcache.")
                 && ClassUtils.isPresent(
                         "org.ehcache.clustered.client.config.ClusteringServiceConfiguration", type.getClassLoader());
