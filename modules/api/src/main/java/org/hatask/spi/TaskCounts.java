@@ -1,15 +1,12 @@
 package org.hatask.spi;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
@@ -18,15 +15,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#waitsForItsNextRun
  *     schedules between two runs}
- * @param dueByTask the counts of {@linkplain TaskRecord#isDue due} tasks by name, without zeros and with due schedules
  * @param oldestDue the longest time for which a waiting task has been due, or null if no task is due
  * @param unreadable the number of corrupt records, plus the unfinished tasks for which this node has no encryption key
  */
 public record TaskCounts(
-        Map<String, Map<TaskState, Long>> byTask,
-        Map<String, Long> dueByTask,
-        @Nullable Duration oldestDue,
-        long unreadable) {
+        Map<String, Map<TaskState, Long>> byTask, @Nullable Duration oldestDue, long unreadable) {
 
     /** The count at which a store may stop counting the tasks of one name and state. This value means "at least this many". */
     public static final int CAP = 10_000;
@@ -38,22 +31,15 @@ public record TaskCounts(
 
     public TaskCounts {
         byTask = Collections.unmodifiableMap(new TreeMap<>(byTask));
-        dueByTask = Map.copyOf(dueByTask);
     }
 
     /** Counts the tasks, for a store that has them in memory. */
-    public static TaskCounts of(Collection<TaskRecord> tasks, Instant now, long unreadable) {
-        List<TaskRecord> due = tasks.stream().filter(task -> task.isDue(now)).toList();
+    public static TaskCounts of(Stream<TaskRecord> tasks, @Nullable Duration oldestDue, long unreadable) {
         return new TaskCounts(
-                tasks.stream()
-                        .filter(task -> !task.waitsForItsNextRun())
+                tasks.filter(task -> !task.waitsForItsNextRun())
                         .collect(Collectors.groupingBy(
                                 TaskRecord::task, Collectors.groupingBy(TaskRecord::state, Collectors.counting()))),
-                due.stream().collect(Collectors.groupingBy(TaskRecord::task, Collectors.counting())),
-                due.stream()
-                        .map(task -> Duration.between(task.dueAt(), now))
-                        .max(Comparator.naturalOrder())
-                        .orElse(null),
+                oldestDue,
                 unreadable);
     }
 

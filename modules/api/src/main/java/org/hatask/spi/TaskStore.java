@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -147,8 +148,14 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the paused task names. */
     Set<String> paused();
 
-    /** Counts the stored tasks by name and state, and the due tasks by name. A store may stop each count at {@link TaskCounts#CAP}. */
+    /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
     TaskCounts counts();
+
+    /**
+     * Counts the {@linkplain TaskRecord#isDue due} tasks by name, without zeros. Only the metrics call this method. A store may stop each
+     * count at {@link TaskCounts#CAP}.
+     */
+    Map<String, Long> dueCounts();
 
     /**
      * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and signature and in any order. The engine calls this every

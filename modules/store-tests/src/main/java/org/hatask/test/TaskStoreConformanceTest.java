@@ -695,7 +695,7 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
 
-        assertThat(store.counts().dueByTask()).isEqualTo(Map.of("mail", 2L));
+        assertThat(store.dueCounts()).isEqualTo(Map.of("mail", 2L));
     }
 
     @Test

@@ -224,7 +224,21 @@ final class FileTaskStore implements TaskStore {
 
     @Override
     public TaskCounts counts() {
-        return TaskCounts.of(read().tasks().values(), now(), 0);
+        Data data = read();
+        Instant now = now();
+        Duration oldestDue = data.where(task -> task.isDue(now))
+                .map(task -> Duration.between(task.dueAt(), now))
+                .max(Comparator.naturalOrder())
+                .orElse(null);
+        return TaskCounts.of(data.tasks().values().stream(), oldestDue, 0);
+    }
+
+    @Override
+    public Map<String, Long> dueCounts() {
+        Instant now = now();
+        return read().tasks().values().stream()
+                .filter(task -> task.isDue(now))
+                .collect(Collectors.groupingBy(TaskRecord::task, Collectors.counting()));
     }
 
     @Override

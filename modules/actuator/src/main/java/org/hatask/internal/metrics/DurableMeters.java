@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -29,10 +30,12 @@ import org.springframework.context.event.EventListener;
  */
 public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
+    private record Figures(TaskCounts counts, Map<String, Long> due) {}
+
     private final TaskManager manager;
     private final Supplier<MeterRegistry> registry;
     private final ThreadPoolExecutor refreshExecutor;
-    private final TaskCountsRefresher refresher;
+    private final TaskCountsRefresher<Figures> refresher;
     /** Null until the meters are registered. */
     private volatile @Nullable Counter reassignedTasks;
 
@@ -47,8 +50,8 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         this.manager = manager;
         this.registry = registry;
         this.refreshExecutor = DaemonThreads.newSerialExecutor("ha-metrics-");
-        this.refresher = new TaskCountsRefresher(
-                () -> manager.operatorReads().run("metrics", manager::counts),
+        this.refresher = new TaskCountsRefresher<>(
+                () -> manager.operatorReads().run("metrics", () -> new Figures(manager.counts(), manager.dueCounts())),
                 refreshInterval,
                 refreshExecutor,
                 System::nanoTime);
@@ -90,7 +93,10 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                 .description("Waiting time of the oldest due durable task; 0 if no task is due")
                 .register(meters);
         for (String task : manager.ownNames()) {
-            Gauge.builder("ha.durable.backlog", () -> gaugeValue(counts -> backlog(counts, task)))
+            Gauge.builder("ha.durable.backlog", () -> refresher
+                            .counts()
+                            .map(figures -> (double) backlog(figures, task))
+                            .orElse(Double.NaN))
                     .description("Due durable tasks that wait for a node; the same on every node")
                     .tag("task", task)
                     .register(meters);
@@ -110,17 +116,17 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     }
 
     /** Paused tasks do not count, because more nodes would not run them. */
-    private long backlog(TaskCounts counts, String task) {
+    private long backlog(Figures figures, String task) {
         DurableStatus status = manager.status();
         return status != null && status.paused().containsKey(task)
                 ? 0
-                : counts.dueByTask().getOrDefault(task, 0L);
+                : figures.due().getOrDefault(task, 0L);
     }
 
     private double gaugeValue(Function<TaskCounts, ? extends Number> value) {
         return refresher
                 .counts()
-                .map(counts -> value.apply(counts).doubleValue())
+                .map(figures -> value.apply(figures.counts()).doubleValue())
                 .orElse(Double.NaN);
     }
 

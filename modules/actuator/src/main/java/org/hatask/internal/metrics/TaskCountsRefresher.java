@@ -9,7 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The monitor of this object guards the state.
  */
-final class TaskCountsRefresher {
+final class TaskCountsRefresher<T> {
 
     /** The maximum time that a scrape waits for the store, for all gauges together. */
     static final Duration MAX_WAIT = Duration.ofMillis(250);
@@ -31,13 +30,13 @@ final class TaskCountsRefresher {
      */
     static final int EXPIRY_FACTOR = 6;
 
-    private final Supplier<TaskCounts> store;
+    private final Supplier<T> store;
     private final Duration refreshInterval;
     private final Executor executor;
     private final LongSupplier nanoTime;
     private final long createdNanos;
 
-    private @Nullable TaskCounts counts;
+    private @Nullable T counts;
     private long countedAtNanos;
     private boolean everRequested;
     private long requestedNanos;
@@ -51,8 +50,7 @@ final class TaskCountsRefresher {
      * @param refreshInterval how long counts are reused
      * @param executor runs the queries
      */
-    TaskCountsRefresher(
-            Supplier<TaskCounts> store, Duration refreshInterval, Executor executor, LongSupplier nanoTime) {
+    TaskCountsRefresher(Supplier<T> store, Duration refreshInterval, Executor executor, LongSupplier nanoTime) {
         this.store = store;
         this.refreshInterval = refreshInterval;
         this.executor = executor;
@@ -61,7 +59,7 @@ final class TaskCountsRefresher {
     }
 
     /** Returns the counts, or empty if there are none or they have expired. */
-    Optional<TaskCounts> counts() {
+    Optional<T> counts() {
         refreshIfStale();
         synchronized (this) {
             long maxAgeNanos = refreshInterval.multipliedBy(EXPIRY_FACTOR).toNanos();
@@ -118,7 +116,7 @@ final class TaskCountsRefresher {
     }
 
     private void refresh() {
-        TaskCounts fresh = null;
+        T fresh = null;
         try {
             fresh = store.get();
         } catch (RuntimeException e) {
@@ -128,7 +126,7 @@ final class TaskCountsRefresher {
         }
     }
 
-    private synchronized void finishRefresh(@Nullable TaskCounts fresh) {
+    private synchronized void finishRefresh(@Nullable T fresh) {
         refreshing = false;
         lastRefreshSucceeded = fresh != null;
         if (fresh != null) {

@@ -28,8 +28,8 @@ class TaskCountsRefresherTest {
     private final AtomicInteger queries = new AtomicInteger();
     private volatile CountDownLatch hanging = new CountDownLatch(0);
     private volatile boolean down;
-    private final TaskCountsRefresher refresher =
-            new TaskCountsRefresher(this::queryStore, REFRESH_INTERVAL, this::execute, nanos::get);
+    private final TaskCountsRefresher<TaskCounts> refresher =
+            new TaskCountsRefresher<>(this::queryStore, REFRESH_INTERVAL, this::execute, nanos::get);
 
     /** Ensures that a healthy store responds before the scrape's timeout, even on a busy machine. */
     private void execute(Runnable query) {
@@ -49,7 +49,7 @@ class TaskCountsRefresherTest {
         if (down) {
             throw new StoreUnavailableException("down", null);
         }
-        return new TaskCounts(Map.of("mail", Map.of(TaskState.PENDING, (long) number)), Map.of(), null, 0);
+        return new TaskCounts(Map.of("mail", Map.of(TaskState.PENDING, (long) number)), null, 0);
     }
 
     @AfterEach

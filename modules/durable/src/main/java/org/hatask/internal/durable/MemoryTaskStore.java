@@ -217,6 +217,11 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
+    public synchronized Map<String, Long> dueCounts() {
+        return index.dueCounts(now());
+    }
+
+    @Override
     public synchronized List<WaitingTasks> waiting() {
         return index.waiting();
     }

@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.spi.ClaimRequest;
@@ -156,15 +157,15 @@ final class TaskIndex {
                 .map(task -> Duration.between(task.dueAt(), now))
                 .max(Comparator.naturalOrder())
                 .orElse(null);
-        Map<String, Long> dueByTask = new HashMap<>();
-        waitingByDueTime.forEach((queue, tasks) -> {
-            long due = first(before(tasks, now.plusMillis(1)).values(), task -> task.isDue(now), TaskCounts.CAP)
-                    .size();
-            if (due > 0) {
-                dueByTask.merge(queue.task(), due, Long::sum);
-            }
-        });
-        return new TaskCounts(byTask, dueByTask, oldestDue, 0);
+        return new TaskCounts(byTask, oldestDue, 0);
+    }
+
+    Map<String, Long> dueCounts(Instant now) {
+        return waitingByDueTime.values().stream()
+                .flatMap(queue ->
+                        first(before(queue, now.plusMillis(1)).values(), task -> task.isDue(now), TaskCounts.CAP)
+                                .stream())
+                .collect(Collectors.groupingBy(TaskRecord::task, Collectors.counting()));
     }
 
     List<WaitingTasks> waiting() {

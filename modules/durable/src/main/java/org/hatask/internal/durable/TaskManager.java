@@ -405,6 +405,10 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return store().counts();
     }
 
+    public Map<String, Long> dueCounts() {
+        return store().dueCounts();
+    }
+
     /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed. */
     public @Nullable DurableStatus status() {
         List<TaskFailures> failed = failures();

@@ -445,6 +445,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     @Override
+    public Map<String, Long> dueCounts() {
+        return queries.dueCounts();
+    }
+
+    @Override
     public List<WaitingTasks> waiting() {
         return queries.waiting();
     }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.text.OneLine;
@@ -84,14 +83,18 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                  ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
             """.formatted(TaskTables.hash(":signature"));
 
-    /** Selects for how many milliseconds the first task of a queue has been due, and the number of due tasks. */
-    private static final String DUE = """
-            SELECT {now} - MIN(GREATEST(ready_at, 0)), COUNT(*) FROM (
+    private static final String DUE_TASKS = """
+            FROM (
                 {first :atMost SELECT ready_at, outdated_at FROM {tasks} {index ready}
                  WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at BETWEEN {earliest} AND {now}
                  ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
             WHERE {notOutdated} HAVING COUNT(*) > 0
             """.formatted(TaskTables.hash(":signature"));
+
+    /** Selects for how many milliseconds the first task of a queue has been due. */
+    private static final String OLDEST_DUE = "SELECT {now} - MIN(GREATEST(ready_at, 0)) " + DUE_TASKS;
+
+    private static final String DUE_COUNT = "SELECT COUNT(*) " + DUE_TASKS;
 
     /** Expects the parameters from {@link #after}. */
     private static final String FAILED_RUNS = """
@@ -153,24 +156,24 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 }
             }
         }
-        List<Due> due = queues().stream().flatMap(queue -> due(queue).stream()).toList();
-        return new TaskCounts(
-                byTask,
-                due.stream().collect(Collectors.toMap(Due::task, Due::count, Long::sum)),
-                due.stream()
-                        .map(Due::longestWait)
-                        .max(Comparator.naturalOrder())
-                        .orElse(null),
-                unreadable);
+        return new TaskCounts(byTask, oldestDue(), unreadable);
     }
 
-    private record Due(String task, Duration longestWait, long count) {}
+    private @Nullable Duration oldestDue() {
+        return queues().stream()
+                .flatMap(queue -> queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
+                .max(Comparator.naturalOrder())
+                .map(Duration::ofMillis)
+                .orElse(null);
+    }
 
-    private Optional<Due> due(TaskQueue queue) {
-        return connections.queryOne(
-                DUE,
-                queue.parameters(),
-                row -> new Due(OneLine.of(queue.task()), Duration.ofMillis(row.getLong(1)), row.getLong(2)));
+    Map<String, Long> dueCounts() {
+        Map<String, Long> counts = new HashMap<>();
+        for (TaskQueue queue : queues()) {
+            queryNumber(DUE_COUNT, queue, TaskCounts.CAP)
+                    .ifPresent(due -> counts.merge(OneLine.of(queue.task()), due, Long::sum));
+        }
+        return counts;
     }
 
     List<WaitingTasks> waiting() {
@@ -178,20 +181,18 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 .map(queue -> new WaitingTasks(
                         queue.task(),
                         queue.signature(),
-                        connections
-                                .queryOne(QUEUE_LENGTH, queue.parameters(), row -> row.getLong(1))
-                                .orElse(0L)))
+                        queryNumber(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
                 .filter(waiting -> waiting.count() > 0)
                 .toList();
     }
 
-    /** The waiting tasks of one name and signature. */
-    private record TaskQueue(String task, String signature, long hash) {
-
-        Map<String, ?> parameters() {
-            return Map.of("task", task, "signature", signature, "atMost", TaskCounts.CAP);
-        }
+    private Optional<Long> queryNumber(String sql, TaskQueue queue, int rowsAtMost) {
+        Map<String, ?> parameters = Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost);
+        return connections.queryOne(sql, parameters, row -> row.getLong(1));
     }
+
+    /** The waiting tasks of one name and signature. */
+    private record TaskQueue(String task, String signature, long hash) {}
 
     private List<TaskQueue> queues() {
         List<TaskQueue> queues = new ArrayList<>();

@@ -190,6 +190,8 @@ abstract class BoundedWorkConformanceTest {
         measure("counts", capped, store -> assertThat(store.counts().byTask().get("mail"))
                 .containsEntry(TaskState.PENDING, (long) TaskCounts.CAP)
                 .containsEntry(TaskState.RUNNING, 30L));
+        measure("due counts", capped, store -> assertThat(store.dueCounts())
+                .containsEntry("other", (long) TaskCounts.CAP));
         measure("waiting", capped, store -> assertThat(store.waiting())
                 .hasSize(5)
                 .allMatch(queue -> queue.count() == TaskCounts.CAP));

@@ -194,8 +194,21 @@ final class TaskCache {
                 .toList();
     }
 
+    synchronized Map<String, Long> dueCounts(Instant now) {
+        return waiting.stream()
+                .takeWhile(task -> !task.dueAt().isAfter(now))
+                .filter(task -> task.isDue(now))
+                .collect(Collectors.groupingBy(TaskRecord::task, Collectors.counting()));
+    }
+
     synchronized TaskCounts counts(Instant now) {
-        return TaskCounts.of(tasks.values(), now, quarantinedZxids.size());
+        Duration oldest = waiting.stream()
+                .takeWhile(task -> !task.dueAt().isAfter(now))
+                .filter(task -> task.isDue(now))
+                .findFirst()
+                .map(task -> Duration.between(task.dueAt(), now))
+                .orElse(null);
+        return TaskCounts.of(tasks.values().stream(), oldest, quarantinedZxids.size());
     }
 
     synchronized List<WaitingTasks> waiting() {

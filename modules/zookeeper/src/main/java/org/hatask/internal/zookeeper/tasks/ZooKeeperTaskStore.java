@@ -428,6 +428,12 @@ public final class ZooKeeperTaskStore implements TaskStore {
     }
 
     @Override
+    public Map<String, Long> dueCounts() {
+        awaitSynced("count the due tasks");
+        return cache.dueCounts(now());
+    }
+
+    @Override
     public List<WaitingTasks> waiting() {
         awaitSynced("count the waiting tasks");
         return cache.waiting();
