@@ -16,6 +16,9 @@ class LinkageTest {
     void allReferencedClassesAndMembersExist() throws IOException {
         Set<String> missing = Linkage.missing(System.getProperty("java.class.path"));
 
+        // These tests run without Kotlin, which only one class may use. OtherVersionsIT checks that class with Kotlin.
+        missing.removeIf(
+                reference -> reference.matches("kotlinx?\\.\\S+, in org/hatask/internal/execute/Coroutines(\\$1)?"));
         assertThat(missing).isEmpty();
     }
 }

@@ -258,9 +258,9 @@ public final class Linkage implements AutoCloseable {
         private void need(String owner, String name, String type, boolean isStatic) {
             needType(Type.getObjectType(owner));
             needType(Type.getType(type));
-            // Arrays have only the members of Object, and the methods of MethodHandle accept any signature.
+            // Arrays have only the members of Object, and the methods of both handles accept any signature.
             if (!owner.startsWith("[")
-                    && !owner.equals("java/lang/invoke/MethodHandle")
+                    && !owner.matches("java/lang/invoke/(Method|Var)Handle")
                     && !has(owner, member(name, type, isStatic))) {
                 missing.add(owner.replace('/', '.') + "#" + name + type + ", in " + self);
             }
