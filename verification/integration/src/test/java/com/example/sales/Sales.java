@@ -13,7 +13,6 @@ import jakarta.persistence.FetchType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
-import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -246,12 +245,12 @@ public class Sales implements AutoCloseable {
         Customer stored = database.fromSession(session -> session.find(Customer.class, saleId));
         Redactor withoutName = new Redactor() {
             @Override
-            public Object redact(Field field, String name, Object value) {
-                return name.equals("name") ? null : value;
+            public Object redact(Part part) {
+                return part.name().equals("name") ? null : part.value();
             }
 
             @Override
-            public Object substitute(Field field, Object value, String reason) {
+            public Object substitute(Part part, String reason) {
                 return null;
             }
         };

@@ -3,6 +3,7 @@ package org.hatask.internal.codec;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Predicate;
+import org.hatask.internal.codec.Redactor.Part;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +25,28 @@ final class PartFilter {
     private final AllowedClasses allowed;
     private final Predicate<Object> isBean;
 
+    /** Where each value that passed the filter was found. */
+    private final Map<Object, Part> parts = new IdentityHashMap<>();
+
+    /** The part whose content is being written. */
+    private @Nullable Part current;
+
     PartFilter(Redactor redactor, AllowedClasses allowed, Predicate<Object> isBean) {
         this.redactor = redactor;
         this.allowed = allowed;
         this.isBean = isBean;
+    }
+
+    /** Starts the content of a value, and returns the argument for {@link #leave}. */
+    @Nullable
+    Part enter(Object value) {
+        Part outer = current;
+        current = parts.getOrDefault(value, outer);
+        return outer;
+    }
+
+    void leave(@Nullable Part outer) {
+        current = outer;
     }
 
     /** Returns the items to write. With two positions the items are the keys and values of a map. */
@@ -39,7 +59,13 @@ final class PartFilter {
             for (int i = first; i < first + step; i++) {
                 Object item = items[i];
                 String name = i > first && items[first] instanceof String key ? key : "";
-                Object part = filter(positions[i % positions.length], null, name, item, restricted);
+                boolean isKey = step == 2 && i == first;
+                Object part = item == null
+                        ? null
+                        : filter(
+                                positions[i % positions.length],
+                                new Part(current, null, name, isKey, item),
+                                restricted);
                 if (part == null && item != null) {
                     kept.subList(sizeBefore, kept.size()).clear();
                     break;
@@ -54,7 +80,19 @@ final class PartFilter {
     @Nullable
     Object filter(
             ValuePosition position, @Nullable Field field, String name, @Nullable Object value, boolean restricted) {
-        Object part = value == null ? null : redactor.redact(field, name, value);
+        return value == null ? null : filter(position, new Part(current, field, name, false, value), restricted);
+    }
+
+    private @Nullable Object filter(ValuePosition position, Part found, boolean restricted) {
+        Object written = replace(position, found, restricted);
+        if (written != null) {
+            parts.put(written, found);
+        }
+        return written;
+    }
+
+    private @Nullable Object replace(ValuePosition position, Part found, boolean restricted) {
+        Object part = redactor.redact(found);
         String problem = part == null ? null : findProblem(position, part, restricted);
         if (part == null || problem == null) {
             return part;
@@ -63,7 +101,7 @@ final class PartFilter {
         if (copy != null && position.accepts(copy.getClass())) {
             return copy;
         }
-        Object substitute = redactor.substitute(field, part, problem);
+        Object substitute = redactor.substitute(found, problem);
         return substitute != null && position.accepts(substitute.getClass()) ? substitute : null;
     }
 

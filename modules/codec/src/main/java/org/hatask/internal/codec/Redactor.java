@@ -10,20 +10,24 @@ import org.jspecify.annotations.Nullable;
 public interface Redactor {
 
     /**
-     * Returns the value to write for a part, or null to omit the part.
+     * A value and the place where it was found.
      *
-     * @param field the field that holds the part; null for the content of a container
+     * @param parent the object or container that holds the value; null for a top-level value
+     * @param field the field that holds the value; null for the content of a container
      * @param name the name of the field, or the key of a map entry; otherwise empty
+     * @param isKey whether the value is the key of a map entry
      */
+    record Part(@Nullable Part parent, @Nullable Field field, String name, boolean isKey, Object value) {}
+
+    /** Returns the value to write for a part, or null to omit the part. */
     @Nullable
-    Object redact(@Nullable Field field, String name, Object value);
+    Object redact(Part part);
 
     /**
      * Returns the value to write for a part that cannot be serialized, or null to omit the part.
      *
-     * @param field the field that holds the part; null for the content of a container
      * @param reason the rest of a sentence whose subject is the part
      */
     @Nullable
-    Object substitute(@Nullable Field field, Object value, String reason);
+    Object substitute(Part part, String reason);
 }

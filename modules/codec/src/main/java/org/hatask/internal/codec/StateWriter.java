@@ -215,6 +215,7 @@ final class StateWriter {
             json.writeNull();
             return;
         }
+        Redactor.Part outer = filter == null ? null : filter.enter(value);
         if (isTooLong.getAsBoolean()) {
             throw new OutputTooLongException();
         }
@@ -223,6 +224,7 @@ final class StateWriter {
             Object target = lazy.unwrap(value);
             if (target != value) {
                 writeValue(position, target);
+                leave(outer);
                 return;
             }
             shape = lazy.shapeOf(value);
@@ -263,6 +265,13 @@ final class StateWriter {
             json.writeFieldName(VALUE);
             shape.write(this, value);
             json.writeEndObject();
+        }
+        leave(outer);
+    }
+
+    private void leave(Redactor.@Nullable Part outer) {
+        if (filter != null) {
+            filter.leave(outer);
         }
     }
 

@@ -1,6 +1,5 @@
 package org.hatask.internal.security;
 
-import java.lang.reflect.Field;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
@@ -46,6 +45,7 @@ public final class AuthenticationCodec {
     private static final int MAX_LENGTH = 128 * 1024;
 
     private static final int MAX_WARNINGS = 100;
+    private static final int MAX_CREDENTIAL_PLACES = 1000;
 
     /** The data classes of Spring Security that are allowed in addition to the application's classes. */
     private static final List<String> SECURITY_CLASSES = List.of(
@@ -128,7 +128,7 @@ public final class AuthenticationCodec {
 
     private final StateFormat.Values summaryFormat;
     private final StateFormat.Values stateFormat;
-    private final Set<Field> credentialFields = ConcurrentHashMap.newKeySet();
+    private final Set<String> credentialPlaces = ConcurrentHashMap.newKeySet();
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
     /**
@@ -158,16 +158,38 @@ public final class AuthenticationCodec {
         String state = "";
         boolean hasPrintedName = hasPrintedName(user);
         String name = hasPrintedName ? null : user.getName();
+        CredentialRedactor redactor =
+                new CredentialRedactor(user, loss -> warn(task, "gets an incomplete copy", loss), this::logCredential);
+        boolean isNameProtected = name != null && redactor.protectName(name);
         try {
-            state = text(stateFormat.writeRedacted(
-                    new CredentialRedactor(
-                            user, loss -> warn(task, "gets an incomplete copy", loss), this::logCredential),
-                    user));
+            state = text(stateFormat.writeRedacted(redactor, user));
+            if (!isNameProtected && name != null && redactor.protectName(name)) {
+                // Only its field has shown that the name is a credential, and other fields may have the same text.
+                state = text(stateFormat.writeRedacted(redactor, user));
+            }
             // The toString method of the original could print a credential.
             name = hasPrintedName ? readState(state).getName() : name;
         } catch (ValueCodecException | RuntimeException e) {
             state = "";
             warnOfSummary(task, "the " + user.getClass().getName() + " cannot be copied: " + describe(e));
+            name = hasPrintedName ? redactor.findName() : name;
+            if (hasPrintedName && name == null) {
+                warn(
+                        task,
+                        "does not get the name",
+                        "the principal of the " + user.getClass().getName()
+                                + " has no name, so the task's user is called \"unknown\". Let the principal implement"
+                                + " AuthenticatedPrincipal");
+            }
+        }
+        if (!hasPrintedName && name != null && redactor.protectName(name)) {
+            name = CredentialRedactor.PROTECTED;
+            warn(
+                    task,
+                    "does not get the name",
+                    "the name of the " + user.getClass().getName()
+                            + " is a credential, so the task's user is called " + name
+                            + ". Use the account's name or id as the principal");
         }
         try {
             return text(summaryFormat.write(Summary.of(user, name))) + "\t" + state;
@@ -239,12 +261,9 @@ public final class AuthenticationCodec {
                 : e.getClass().getName();
     }
 
-    private void logCredential(Field field) {
-        if (credentialFields.add(field)) {
-            log.info(
-                    "The field {}.{} of the caller's user is treated as a credential, so tasks do not get its value",
-                    field.getDeclaringClass().getName(),
-                    field.getName());
+    private void logCredential(String place) {
+        if (credentialPlaces.size() < MAX_CREDENTIAL_PLACES && credentialPlaces.add(place)) {
+            log.info("In the caller's user, {} is treated as a credential, so tasks do not get its value", place);
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 import org.hatask.TaskRejectedException;
@@ -168,9 +169,144 @@ class AuthenticationCodecTest {
 
         assertThat(account)
                 .extracting("id", "nick", "langKey", "failedPasswordAttempts", "kennwort", "oldPassword")
-                .containsExactly(7L, "ann", "de", 2, null, null);
+                .containsExactly(7L, "ann", "de", 2, null, new Password("[PROTECTED]"));
         assertThat(account.settings).containsEntry("theme", "dark");
         assertThat(account.notes).contains("note");
+    }
+
+    record Staff(String username, Map<String, Object> data) {}
+
+    private Map<String, Object> copyData(Map<String, Object> data) {
+        return ((Staff) copy(authenticated(new Staff("ann", data), null, ADMIN)).getPrincipal()).data();
+    }
+
+    @Test
+    void permissionsUnderTheNameOfACredentialAreKept(CapturedOutput output) {
+        Map<String, Object> perms = Map.of(
+                "secret",
+                Set.of("read"),
+                "secrets",
+                Set.of("READ", "secrets:write"),
+                "credentials",
+                Set.of(),
+                "passwords",
+                Set.of("read"),
+                "token",
+                7,
+                "tokens",
+                "read",
+                "authorization",
+                "manager",
+                "plan",
+                "Basic Subscription");
+
+        assertThat(copyData(perms)).isEqualTo(perms);
+        assertThat(output).doesNotContain("caller's user");
+    }
+
+    @Test
+    void credentialsInContainersAreReplacedInPlaceAndLoggedOnce(CapturedOutput output) {
+        Map<String, Object> data = Map.of(
+                "secrets",
+                Set.of("hush1", "hush2"),
+                "credentials",
+                Map.of("db", "hush"),
+                "password",
+                "hush".toCharArray());
+        copyData(data);
+
+        Map<String, Object> copy = copyData(data);
+
+        assertThat((Set<?>) copy.get("secrets")).hasSize(2);
+        assertThat(copy)
+                .containsEntry("credentials", Map.of("db", "[PROTECTED]"))
+                .containsEntry("password", "[PROTECTED]".toCharArray());
+        assertThat(output.getAll())
+                .containsOnlyOnce("key \"secrets\"")
+                .containsOnlyOnce("key \"credentials\"")
+                .containsOnlyOnce("key \"password\"");
+    }
+
+    @Test
+    void authorizationHeadersAreCredentials() {
+        assertThat(copyData(Map.of(
+                        "Authorization",
+                        "Bearer hush",
+                        "proxy-authorization",
+                        List.of("Basic hush"),
+                        "header",
+                        "Basic YW5uOmh1c2g=")))
+                .isEqualTo(Map.of(
+                        "Authorization",
+                        "[PROTECTED]",
+                        "proxy-authorization",
+                        List.of("[PROTECTED]"),
+                        "header",
+                        "[PROTECTED]"));
+    }
+
+    static class ApiKeyAuthentication extends AbstractAuthenticationToken {
+        final String alias;
+        final String apiKey;
+
+        ApiKeyAuthentication(String key) {
+            super(ADMIN);
+            alias = key;
+            apiKey = key;
+            setAuthenticated(true);
+        }
+
+        @Override
+        public Object getCredentials() {
+            return null;
+        }
+
+        @Override
+        public Object getPrincipal() {
+            return apiKey;
+        }
+    }
+
+    @Test
+    void aNameThatIsACredentialIsNotStored(CapturedOutput output) {
+        String key = "hush-0123456789-abcdef";
+        for (Authentication user : List.of(
+                authenticated(key, key, ADMIN),
+                authenticated("key:" + key, key, ADMIN),
+                authenticated(new User(key, "", ADMIN), key, ADMIN),
+                new ApiKeyAuthentication(key),
+                new ApiKeyAuthentication("hush"))) {
+            assertThat(copy(user).getName()).isEqualTo("[PROTECTED]");
+        }
+        assertThat(output.getAll())
+                .containsOnlyOnce("ApiKeyAuthentication is a credential")
+                .doesNotContain("hush");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "administrator"})
+    void anAccountWhosePasswordIsItsNameKeepsTheName(String name) {
+        Authentication copy = copy(authenticated(new User(name, name, ADMIN), name, ADMIN));
+
+        assertThat(copy.getName()).isEqualTo(name);
+        assertThat(((User) copy.getPrincipal()).getPassword()).isNull();
+        assertThat(copy.getCredentials()).isNull();
+    }
+
+    record Login(String username, String password) {
+        Login {
+            if (!password.startsWith("hush")) {
+                throw new IllegalArgumentException();
+            }
+        }
+    }
+
+    @Test
+    void aRecordThatValidatesItsPasswordKeepsItsNameAndAuthorities() {
+        Authentication copy = codec.read("job", write(authenticated(new Login("ann", "hush"), null, ADMIN)));
+
+        assertThat(copy.getName()).isEqualTo("ann");
+        assertThat(copy.getAuthorities()).isEqualTo(ADMIN);
     }
 
     @Test
