@@ -61,6 +61,7 @@ import org.hatask.internal.lifecycle.MembershipMonitor;
 import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.link.Reachability;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -510,6 +511,7 @@ public class HaAutoConfiguration {
             StoreGroups groups,
             TaskExecutor executor,
             LinkTransport transport,
+            Reachability reachability,
             Dispatcher dispatcher,
             HaProperties properties,
             Environment environment) {
@@ -529,6 +531,7 @@ public class HaAutoConfiguration {
                 groups,
                 executor,
                 transport,
+                reachability,
                 dispatcher::awaitCalls,
                 task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),

@@ -87,8 +87,10 @@ public class HaLinkAutoConfiguration {
     }
 
     @Bean
-    Reachability haReachability(Store store, ClusterState state, LinkTransport transport) {
-        return new Reachability(new StoreLinkReports(store), state, transport);
+    Reachability haReachability(Store store, ClusterState state, LinkTransport transport, HaProperties properties) {
+        boolean generatedKey = properties.security().keyBytes() == null
+                && properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.JDBC;
+        return new Reachability(new StoreLinkReports(store), state, transport, generatedKey);
     }
 
     private static NodeReport report(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {

@@ -101,7 +101,7 @@ public record HaReport(
     /** The level of the overall status. */
     public enum StatusLevel {
         OK,
-        /** All tasks can run, but there is a warning. */
+        /** Every category of tasks can run, but there is a warning. */
         DEGRADED,
         /** Some tasks cannot run. */
         OUTAGE

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Concern;
 import org.hatask.internal.actuator.HaReport.Severity;
@@ -39,6 +40,7 @@ final class StatusEvaluator {
     private final StatusInput input;
     private final Map<TaskCategory, Boolean> canRun = new EnumMap<>(TaskCategory.class);
     private final List<Concern> concerns = new ArrayList<>();
+    private List<Role> storedRolesWithoutNode = List.of();
 
     /**
      * The input of an evaluation.
@@ -327,6 +329,7 @@ final class StatusEvaluator {
                 .filter(role -> input.members().stream().noneMatch(node -> claimsTasks(node, role)))
                 .sorted()
                 .toList();
+        storedRolesWithoutNode = withoutNode;
         boolean noneCanRun = !withoutNode.isEmpty()
                 && withoutNode.size() == input.storedRoles().size();
         if (noneCanRun) {
@@ -373,23 +376,32 @@ final class StatusEvaluator {
                 && node.incarnation().equals(master.incarnation());
     }
 
-    private static boolean isAvailable(HaReport.MemberInfo node) {
+    private boolean isAvailable(HaReport.MemberInfo node) {
         return node.acceptsTasks() && node.state().equals("UP") && !isUnreachable(node);
     }
 
-    private static boolean isUnreachable(HaReport.MemberInfo node) {
-        return node.health().status().equals("UNREACHABLE");
+    private boolean isUnreachable(HaReport.MemberInfo node) {
+        return node.health().status().equals("UNREACHABLE")
+                && input.linkProblems().stream()
+                        .noneMatch(problem ->
+                                problem.onlyOwnCalls() && problem.nodeId().equals(node.id()));
     }
 
     private String summary() {
         String runnableCategories = formatCategories(true);
         String blockedCategories = formatCategories(false);
-        return blockedCategories.isEmpty()
-                ? "All tasks can run"
-                        + (input.blockedCalls() == null ? "" : ", but some direct calls from this node fail")
-                : runnableCategories.isEmpty()
-                        ? "No task can run"
-                        : blockedCategories + " tasks cannot run, " + runnableCategories + " tasks can";
+        if (!blockedCategories.isEmpty()) {
+            return runnableCategories.isEmpty()
+                    ? "No task can run"
+                    : blockedCategories + " tasks cannot run, " + runnableCategories + " tasks can";
+        }
+        String waiting = storedRolesWithoutNode.stream().map(Role::name).collect(Collectors.joining(" and "));
+        boolean callsFail =
+                input.blockedCalls() != null || input.linkProblems().stream().anyMatch(LinkProblem::onlyOwnCalls);
+        return (waiting.isEmpty()
+                        ? "All tasks can run"
+                        : "Durable or scheduled " + waiting + " tasks wait for a node, other tasks can run")
+                + (callsFail ? ", but some direct calls from this node fail" : "");
     }
 
     private String formatCategories(boolean runnable) {

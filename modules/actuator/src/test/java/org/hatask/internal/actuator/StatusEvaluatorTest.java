@@ -45,6 +45,7 @@ class StatusEvaluatorTest {
     private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
+    private Set<Role> storedRoles = Set.of();
 
     private HaReport.ClusterStatus evaluate(HaReport.MemberInfo... members) {
         return StatusEvaluator.evaluate(
@@ -61,7 +62,7 @@ class StatusEvaluatorTest {
                         failureDetection,
                         null,
                         Set.of(Role.MASTER, Role.ANY),
-                        Set.of(),
+                        storedRoles,
                         null,
                         durable,
                         List.of(),
@@ -124,6 +125,18 @@ class StatusEvaluatorTest {
                         "All tasks can run",
                         Map.of(TaskCategory.MASTER, true, TaskCategory.ANY, true, TaskCategory.DURABLE, true),
                         List.of()));
+    }
+
+    @Test
+    void theSummaryNamesStoredTasksThatALoneMasterCannotRun() {
+        storedRoles = Set.of(Role.MASTER, Role.WORKER);
+
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
+
+        assertThat(texts(status, Severity.WARNING))
+                .containsExactly("No node executes durable or scheduled WORKER tasks");
+        assertThat(status.summary())
+                .isEqualTo("Durable or scheduled WORKER tasks wait for a node, other tasks can run");
     }
 
     @Test

@@ -23,6 +23,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.Reachability;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
@@ -72,6 +73,7 @@ public final class NodeLifecycle implements EngineLifecycle {
     private final StoreGroups groups;
     private final TaskExecutor executor;
     private final LinkTransport transport;
+    private final Reachability reachability;
     private final Consumer<Duration> awaitCalls;
     private final Predicate<TaskDefinition> runsElsewhere;
     private final Drains.DrainLimits limits;
@@ -99,6 +101,7 @@ public final class NodeLifecycle implements EngineLifecycle {
             StoreGroups groups,
             TaskExecutor executor,
             LinkTransport transport,
+            Reachability reachability,
             Consumer<Duration> awaitCalls,
             Predicate<TaskDefinition> runsElsewhere,
             Drains.DrainLimits limits,
@@ -113,6 +116,7 @@ public final class NodeLifecycle implements EngineLifecycle {
         this.groups = groups;
         this.executor = executor;
         this.transport = transport;
+        this.reachability = reachability;
         this.awaitCalls = awaitCalls;
         this.runsElsewhere = runsElsewhere;
         this.limits = limits;
@@ -149,6 +153,9 @@ public final class NodeLifecycle implements EngineLifecycle {
         long drainDeadline = startNanos + limits.timeout().toNanos();
         long deadline = startNanos + limits.total().plus(RELEASE_TIMEOUT).toNanos();
 
+        // Check now, because other nodes stop reporting link problems of a draining node.
+        boolean linksFail = hasFailingLinks(cluster.view());
+
         // Start the drain before the state change triggers the hand-overs, so that the hand-overs share the shutdown
         // deadline.
         CompletableFuture<Boolean> nodeDrain = executor.drains().shutDown(node.id(), limits, new OtherMembers());
@@ -167,8 +174,8 @@ public final class NodeLifecycle implements EngineLifecycle {
         awaitCalls.accept(timeUntil(drainDeadline));
 
         await(inBackground(beforeLeaving), timeUntil(deadline));
-        if (hasMemberWithoutLink(cluster.view())) {
-            // Such a member sees the shutdown only in the member record, and would otherwise report a crash.
+        if (linksFail || hasMemberWithoutLink(cluster.view())) {
+            // A member without a link sees the shutdown only in the member record, and would otherwise report a crash.
             await(new CompletableFuture<>(), timeUntil(startNanos + ANNOUNCEMENT_TIME.toNanos()));
         }
         await(inBackground(membership::leave), timeUntil(deadline).plus(MIN_LEAVE_TIMEOUT));
@@ -199,6 +206,14 @@ public final class NodeLifecycle implements EngineLifecycle {
                 view = cluster.view()) {
             await(view.changed(), timeUntil(deadline));
         }
+    }
+
+    /** Links open on demand, so a single missing link is no sign of a failure. */
+    private boolean hasFailingLinks(ClusterView view) {
+        return view.members().stream()
+                        .anyMatch(
+                                member -> member.state() != NodeState.DRAINING && !member.isSameProcessAs(view.self()))
+                && (transport.links().isEmpty() || !reachability.problems().isEmpty());
     }
 
     private static boolean hasMemberWithoutLink(ClusterView view) {

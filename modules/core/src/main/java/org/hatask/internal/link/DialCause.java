@@ -18,6 +18,10 @@ enum DialCause {
     FORBIDDEN("Another node or a proxy responds at this address. Set ha.node.host and ha.node.port on %1$s to an"
             + " address that leads only to %1$s and not to a load balancer, or allow the path /ha/link in the proxy"),
     WRONG_KEY("Set the same ha.security.key on %1$s and %2$s"),
+    /** A wrong key that the dialling node has generated. Used only with a database, where only links need a key. */
+    GENERATED_KEY("Node %2$s has no ha.security.key and uses the generated key in ~/.ha-task/cluster.key, because its"
+            + " database has a local address. Set the same ha.security.key on %1$s and %2$s, or set"
+            + " ha.link.enabled=false on %2$s if it needs no direct calls to or from other nodes"),
     LOGIN("A proxy demands a login. Exempt the path /ha/link, which has its own authentication, or set ha.node.host and"
             + " ha.node.port on %1$s to an address that bypasses the proxy"),
     NO_UPGRADE("A proxy does not forward WebSocket upgrades. Enable them for the path /ha/link, or set ha.node.host and"
@@ -41,6 +45,10 @@ enum DialCause {
     /** Returns the remedy, given the ids of the node that cannot be reached and of the node that dials. */
     String remedy(String target, String dialler) {
         return remedy.formatted(target, dialler);
+    }
+
+    boolean isAboutKey() {
+        return this == WRONG_KEY || this == GENERATED_KEY;
     }
 
     /** Returns whether a failure of the network or the process can cause this error at a correct address. */

@@ -7,8 +7,10 @@ package org.hatask.internal.link;
  * @param text the dialling node, the address and the error; completes the sentence "Node X cannot be reached ..."
  * @param remedy what to change, as sentences without the last full stop
  * @param certainty what is known about the process of the node
+ * @param onlyOwnCalls whether the problem affects only the direct calls of this node, which is a worker that accepts no
+ *     links and whose generated key was refused. Such a problem is no outage of the cluster
  */
-public record LinkProblem(String nodeId, String text, String remedy, Certainty certainty) {
+public record LinkProblem(String nodeId, String text, String remedy, Certainty certainty, boolean onlyOwnCalls) {
 
     /** Distinguishes a problem of the network or the configuration from a crash. */
     public enum Certainty {

@@ -40,6 +40,7 @@ public final class Reachability {
     private final ClusterState cluster;
     private final LinkTransport transport;
     private final LinkReports reports;
+    private final boolean generatedKey;
     private final LogThrottle<String> warnings = new LogThrottle<>(Duration.ofMinutes(10));
 
     /** Since when the dials to each incarnation have failed while the store was reachable, in nanoseconds. */
@@ -47,8 +48,13 @@ public final class Reachability {
 
     private volatile List<LinkProblem> problems = List.of();
 
-    /** Starts the checks, which stop with the coordination thread. */
-    public Reachability(LinkReports reports, ClusterState cluster, LinkTransport transport) {
+    /**
+     * Starts the checks, which stop with the coordination thread.
+     *
+     * @param generatedKey whether this node has no configured key, and would need none without links
+     */
+    public Reachability(LinkReports reports, ClusterState cluster, LinkTransport transport, boolean generatedKey) {
+        this.generatedKey = generatedKey;
         this.cluster = cluster;
         this.transport = transport;
         this.reports = reports;
@@ -84,8 +90,9 @@ public final class Reachability {
             if (failure != null) {
                 long since = earlier.getOrDefault(target.incarnation(), now);
                 failingSince.put(target.incarnation(), since);
-                boolean alive = now - since >= expiryNanos;
                 failure = withKeyCheck(failure, target, self);
+                // A node that refuses the key is running.
+                boolean alive = now - since >= expiryNanos || failure.cause() == DialCause.GENERATED_KEY;
                 found.add(describe(failure, self, target, alive, view));
                 if (alive) {
                     lasting.add(failure.format());
@@ -128,7 +135,7 @@ public final class Reachability {
         return failure.cause() == DialCause.FORBIDDEN && reports.of(target).contains(REFUSED_KEY + self.incarnation())
                 ? new FailedDial(
                         failure.target(),
-                        DialCause.WRONG_KEY,
+                        generatedKey ? DialCause.GENERATED_KEY : DialCause.WRONG_KEY,
                         failure.reachedBefore(),
                         "the nodes have different cluster keys (HTTP status 403)")
                 : failure;
@@ -137,7 +144,7 @@ public final class Reachability {
     private LinkProblem describe(FailedDial failure, Node dialler, Node target, boolean alive, ClusterView view) {
         String remedy = remedy(failure, dialler, target, view);
         if (!failure.reachedBefore()
-                && failure.cause() != DialCause.WRONG_KEY
+                && !failure.cause().isAboutKey()
                 && transport.links().isEmpty()) {
             remedy += ". No link of this node works in either direction. If the platform allows no traffic between"
                     + " instances, set ha.link.enabled=false on all nodes";
@@ -148,7 +155,10 @@ public final class Reachability {
                 remedy,
                 alive
                         ? Certainty.ALIVE
-                        : failure.reachedBefore() ? Certainty.PROBABLY_FAILED : Certainty.PROBABLY_ALIVE);
+                        : failure.reachedBefore() ? Certainty.PROBABLY_FAILED : Certainty.PROBABLY_ALIVE,
+                failure.cause() == DialCause.GENERATED_KEY
+                        && dialler.isSameProcessAs(view.self())
+                        && !dialler.acceptsLinks());
     }
 
     private static String remedy(FailedDial failure, Node dialler, Node target, ClusterView view) {
@@ -161,7 +171,7 @@ public final class Reachability {
                 .map(Node::id)
                 .limit(MAX_PUBLISHED)
                 .collect(Collectors.joining(", "));
-        if (!sharing.isEmpty() && failure.cause() != DialCause.WRONG_KEY && failure.cause() != DialCause.JVM_PROXY) {
+        if (!sharing.isEmpty() && !failure.cause().isAboutKey() && failure.cause() != DialCause.JVM_PROXY) {
             return "The same address is announced by " + sharing + ". Set ha.node.host and ha.node.port on each node to"
                     + " an address that leads only to that node, and not to a load balancer";
         }
