@@ -30,6 +30,8 @@ final class CredentialNames {
             + "|(api|private|access|reset|activation|signing|recovery|session|auth|otp|totp|mfa)_?key"
             + "|(pin|otp|recovery|backup|reset|activation|verification)_?code)s?)");
 
+    private static final Pattern NUMERIC = Pattern.compile(
+            "(.*_)?(pin|t?otp|password|passcode|(pin|otp|recovery|backup|reset|activation|verification)_?code)");
     private static final Pattern MENTIONS = Pattern.compile("(.*_)?" + PASSWORD + "_.*|password.*");
     private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z])(?=[A-Z0-9])|[^A-Za-z0-9]+");
 
@@ -64,8 +66,17 @@ final class CredentialNames {
                 : MATCHES.computeIfAbsent(name, CredentialNames::classify);
     }
 
+    /** Returns whether a number with this name is a credential, such as a PIN, and not a count such as {@code tokens}. */
+    static boolean isNumericCredential(String name) {
+        return match(name) != Match.NONE && NUMERIC.matcher(words(name)).matches();
+    }
+
+    private static String words(String name) {
+        return WORD_BOUNDARY.matcher(name).replaceAll("_").toLowerCase(Locale.ROOT);
+    }
+
     private static Match classify(String name) {
-        String words = WORD_BOUNDARY.matcher(name).replaceAll("_").toLowerCase(Locale.ROOT);
+        String words = words(name);
         if (IS.matcher(words).matches() || MENTIONS.matcher(words).matches()) {
             return words.contains("pass") || words.contains("pw") ? Match.PASSWORD : Match.SECRET;
         }

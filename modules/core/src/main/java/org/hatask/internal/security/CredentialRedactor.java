@@ -23,6 +23,7 @@ import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.authority.SimpleGrantedAuthority;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetails;
+import org.springframework.util.NumberUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
@@ -128,6 +129,10 @@ final class CredentialRedactor implements Redactor {
     public @Nullable Object redact(Part part) {
         Object value = part.value();
         Field field = part.field();
+        if ((value instanceof Integer || value instanceof Long) && CredentialNames.isNumericCredential(part.name())) {
+            report(part);
+            return field != null ? null : NumberUtils.convertNumberToTargetClass(0, ((Number) value).getClass());
+        }
         String text = textOf(value);
         if (text == null) {
             if (field != null && isRemovedAsAWhole(part, field)) {
@@ -152,7 +157,7 @@ final class CredentialRedactor implements Redactor {
         return replacement(part, text);
     }
 
-    /** Returns the text of a value that can be a credential, or null for all other values. */
+    /** Returns the text of a value that can hold a textual credential, or null for all other values. */
     private static @Nullable String textOf(@Nullable Object value) {
         if (value instanceof char[] chars) {
             return new String(chars);

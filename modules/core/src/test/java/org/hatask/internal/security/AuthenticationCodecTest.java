@@ -227,6 +227,15 @@ class AuthenticationCodecTest {
                 .containsOnlyOnce("key \"password\"");
     }
 
+    record Teller(String username, int pin, int tokens) {}
+
+    @Test
+    void aNumericPinIsACredential() {
+        assertThat(copy(authenticated(new Teller("ann", 4711, 3), null, ADMIN)).getPrincipal())
+                .isEqualTo(new Teller("ann", 0, 3));
+        assertThat(copyData(Map.of("otp", 123456L, "tokens", 3))).isEqualTo(Map.of("otp", 0L, "tokens", 3));
+    }
+
     @Test
     void authorizationHeadersAreCredentials() {
         assertThat(copyData(Map.of(
