@@ -17,7 +17,7 @@ public enum Balance {
     /** Picks two nodes at random and chooses the one with fewer calls in progress. */
     LEAST_ACTIVE,
     /**
-     * Chooses the same node for the same {@link BalanceKey}. When a node is lost, only its keys move to other nodes. They move back
+     * Chooses the same node for the same {@link TaskKey}. When a node is lost, only its keys move to other nodes. They move back
      * when the node returns.
      */
     CONSISTENT_HASH,

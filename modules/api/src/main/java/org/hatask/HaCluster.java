@@ -39,7 +39,7 @@ public interface HaCluster {
      * Returns whether this node holds a valid lease as the master of a group, as {@link #isMaster()} does for the cluster.
      *
      * @param group the name of a {@linkplain HaTask#group() group}
-     * @param key a value of the {@link MasterKey} parameter, which selects the partition; null for a group with one master
+     * @param key a value of the {@link TaskKey} parameter, which selects the partition; null for a group with one master
      */
     boolean isMaster(String group, @Nullable Object key);
 
@@ -47,7 +47,7 @@ public interface HaCluster {
      * Returns the last known master of a group, or an empty value while there is none.
      *
      * @param group the name of a {@linkplain HaTask#group() group}
-     * @param key a value of the {@link MasterKey} parameter, which selects the partition; null for a group with one master
+     * @param key a value of the {@link TaskKey} parameter, which selects the partition; null for a group with one master
      */
     Optional<HaNode> master(String group, @Nullable Object key);
 

@@ -90,12 +90,12 @@ public @interface HaTask {
      * differ from the master of the cluster. The default is the master of the cluster.
      *
      * <p>The property {@code ha.groups.<name>.partitions} divides a group into partitions with one master each. The argument marked
-     * with {@link MasterKey} then selects the partition.
+     * with {@link TaskKey} then selects the partition.
      *
      * <pre>
      * // ha.groups.accounts.partitions=32
      * &#64;HaTask(role = Role.MASTER, group = "accounts")
-     * public void book(&#64;MasterKey String account, BigDecimal amount) { ... }
+     * public void book(&#64;TaskKey String account, BigDecimal amount) { ... }
      * </pre>
      */
     String group() default "";
@@ -183,7 +183,7 @@ public @interface HaTask {
      *
      * <pre>
      * &#64;HaTask(balance = Balance.CONSISTENT_HASH)
-     * public Profile load(&#64;BalanceKey String customerId) { ... }
+     * public Profile load(&#64;TaskKey String customerId) { ... }
      * </pre>
      */
     Balance balance() default Balance.DEFAULT;

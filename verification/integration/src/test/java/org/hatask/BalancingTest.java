@@ -59,7 +59,7 @@ class BalancingTest {
         }
 
         @HaTask(balance = Balance.CONSISTENT_HASH)
-        public String keyed(@BalanceKey String key) {
+        public String keyed(@TaskKey String key) {
             return cluster.self().id();
         }
 
@@ -74,7 +74,7 @@ class BalancingTest {
         }
 
         @HaTask(balance = Balance.CONSISTENT_HASH)
-        public String hold(@BalanceKey String key, String latch) throws InterruptedException {
+        public String hold(@TaskKey String key, String latch) throws InterruptedException {
             HOLDING.incrementAndGet();
             latch(latch).await();
             return cluster.self().id();

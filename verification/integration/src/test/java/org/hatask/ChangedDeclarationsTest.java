@@ -140,7 +140,7 @@ class ChangedDeclarationsTest {
 
         @Override
         @HaTask(name = "add", role = Role.MASTER, group = "accounts")
-        public void add(@MasterKey String account, String freeze) {
+        public void add(@TaskKey String account, String freeze) {
             super.add(account, freeze);
         }
     }
@@ -153,7 +153,7 @@ class ChangedDeclarationsTest {
 
         @Override
         @HaTask(name = "add", role = Role.MASTER, group = "accounts")
-        public void add(String account, @MasterKey String freeze) {
+        public void add(String account, @TaskKey String freeze) {
             super.add(account, freeze);
         }
     }

@@ -35,7 +35,7 @@ class EndpointTest {
         }
 
         @HaTask(role = Role.WORKER, balance = Balance.CONSISTENT_HASH)
-        public String quote(@BalanceKey String name) {
+        public String quote(@TaskKey String name) {
             return name;
         }
 

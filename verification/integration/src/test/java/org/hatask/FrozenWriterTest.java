@@ -76,13 +76,13 @@ class FrozenWriterTest {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public CompletableFuture<String> book(@MasterKey String account) {
+        public CompletableFuture<String> book(@TaskKey String account) {
             transaction.execute(status -> fence.pass());
             return CompletableFuture.completedFuture(TaskContext.current().partition());
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void freeze(@MasterKey String account) {
+        public void freeze(@TaskKey String account) {
             transaction.executeWithoutResult(status -> {
                 fence.pass();
                 frozen.complete(null);

@@ -39,14 +39,14 @@ class GroupsTest {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public String book(@MasterKey String account) {
+        public String book(@TaskKey String account) {
             TaskContext.current().checkMaster();
             assertThat(cluster.isMaster("accounts", account)).isTrue();
             return cluster.self().id();
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public CompletableFuture<String> audit(@MasterKey String account) {
+        public CompletableFuture<String> audit(@TaskKey String account) {
             return AUDITED.thenApply(done -> cluster.self().id());
         }
 

@@ -59,7 +59,7 @@ class LinklessApplication {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public String owner(@MasterKey int account) {
+        public String owner(@TaskKey int account) {
             return cluster.self().id();
         }
 

@@ -144,22 +144,22 @@ class NestedCallsTest {
         }
 
         @HaTask
-        public String node(@BalanceKey String key) {
+        public String node(@TaskKey String key) {
             return beans.getBean(HaCluster.class).self().id();
         }
 
         @HaTask
-        public int hop(@BalanceKey String key, Way way, int left) {
+        public int hop(@TaskKey String key, Way way, int left) {
             return next(key, way, left);
         }
 
         @HaTask
-        public CompletableFuture<Integer> hopLater(@BalanceKey String key, Way way, int left) {
+        public CompletableFuture<Integer> hopLater(@TaskKey String key, Way way, int left) {
             return CompletableFuture.completedFuture(next(key, way, left));
         }
 
         @HaTask
-        public Mono<Integer> hopReactive(@BalanceKey String key, Way way, int left) {
+        public Mono<Integer> hopReactive(@TaskKey String key, Way way, int left) {
             return Mono.just(next(key, way, left));
         }
 
@@ -185,7 +185,7 @@ class NestedCallsTest {
         }
 
         @HaTask
-        public CompletableFuture<String> echo(@BalanceKey String key) {
+        public CompletableFuture<String> echo(@TaskKey String key) {
             return CompletableFuture.completedFuture(key);
         }
 
@@ -195,7 +195,7 @@ class NestedCallsTest {
         }
 
         @HaTask
-        public int fanOut(@BalanceKey String key, int calls) {
+        public int fanOut(@TaskKey String key, int calls) {
             Desk desk = proxy();
             List<CompletableFuture<String>> all = IntStream.range(0, calls)
                     .mapToObj(i -> desk.echo(KEYS[i % 2]))
@@ -204,41 +204,41 @@ class NestedCallsTest {
         }
 
         @HaTask
-        public void forever(@BalanceKey String key, boolean changeNode) {
+        public void forever(@TaskKey String key, boolean changeNode) {
             proxy().forever(changeNode ? other(key) : key, changeNode);
         }
 
         @HaTask
-        public synchronized void locked(@BalanceKey String key, boolean again) {
+        public synchronized void locked(@TaskKey String key, boolean again) {
             if (again) {
                 proxy().locked(key, false);
             }
         }
 
         @HaTask
-        public String needsALazyBean(@BalanceKey String key) {
+        public String needsALazyBean(@TaskKey String key) {
             return beans.getBean("lazyBean", String.class);
         }
 
         @HaTask
         @Transactional
-        public void outerTransaction(@BalanceKey String key, boolean changeNode) {
+        public void outerTransaction(@TaskKey String key, boolean changeNode) {
             meet();
             proxy().innerTransaction(changeNode ? other(key) : key);
         }
 
         @HaTask
         @Transactional
-        public void innerTransaction(@BalanceKey String key) {}
+        public void innerTransaction(@TaskKey String key) {}
 
         @HaTask
-        public CompletableFuture<String> slowToReturn(@BalanceKey String key) {
+        public CompletableFuture<String> slowToReturn(@TaskKey String key) {
             meet();
             return CompletableFuture.completedFuture(key);
         }
 
         @HaTask(timeout = "1s")
-        public void busyLoop(@BalanceKey String key) {
+        public void busyLoop(@TaskKey String key) {
             while (together.getCount() > 0) {
                 Thread.onSpinWait();
             }

@@ -42,7 +42,7 @@ class OperatorEndpointTest {
         static class Ledger {
 
             @HaTask(role = Role.MASTER, group = "accounts")
-            public void book(@MasterKey String account) {}
+            public void book(@TaskKey String account) {}
 
             @HaTask(role = Role.MASTER, group = "imports")
             public void load() {}

@@ -54,7 +54,7 @@ class ThrowawayNamesTest {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void book(@MasterKey String account) {}
+        public void book(@TaskKey String account) {}
 
         @HaTask
         @Scheduled(cron = "0 0 3 1 1 *")

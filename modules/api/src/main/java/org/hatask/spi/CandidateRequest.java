@@ -19,7 +19,7 @@ public interface CandidateRequest {
     /** Returns the strategy that the task declares, never {@link Balance#DEFAULT}. */
     Balance balance();
 
-    /** Returns the text of the argument marked with {@link org.hatask.BalanceKey}, or null if the task has none. */
+    /** Returns the text of the argument marked with {@link org.hatask.TaskKey}, or null if the task has none. */
     @Nullable
     String key();
 

@@ -3,11 +3,11 @@ package org.hatask.sample.booking;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.hatask.HaTask;
-import org.hatask.MasterKey;
 import org.hatask.PrimaryOnly;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.TaskKey;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
 import org.hatask.spi.JdbcFence;
@@ -49,7 +49,7 @@ public class BookingService {
             group = "accounts",
             timeout = "15s",
             retry = @Retry(maxAttempts = 5, noRetryFor = DuplicateReferenceException.class))
-    public Trade book(@MasterKey String account, TradeOrder order) throws DuplicateReferenceException {
+    public Trade book(@TaskKey String account, TradeOrder order) throws DuplicateReferenceException {
         startAsMaster("book", order.reference());
         return ledger.book(account, order, node.id());
     }

@@ -5,7 +5,7 @@ import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the same node for all calls with the same {@code @BalanceKey} argument (the key), by {@linkplain Rendezvous
+ * Chooses the same node for all calls with the same {@code @TaskKey} argument (the key), by {@linkplain Rendezvous
  * rendezvous hashing} with weights (Schindelhauer and Schomaker). When a node is lost, only its keys move, each to its
  * second choice. A node that restarts with the same id gets its keys back.
  *

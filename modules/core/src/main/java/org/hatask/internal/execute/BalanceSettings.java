@@ -1,6 +1,5 @@
 package org.hatask.internal.execute;
 
-import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -9,8 +8,7 @@ import java.time.temporal.TemporalAccessor;
 import java.util.Set;
 import java.util.UUID;
 import org.hatask.Balance;
-import org.hatask.BalanceKey;
-import org.hatask.MasterKey;
+import org.hatask.TaskKey;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.util.ClassUtils;
@@ -20,7 +18,7 @@ import org.springframework.util.ClassUtils;
  * arguments. The key selects the node for a consistent hash, or the partition for a task with a group.
  *
  * @param strategy the load balancing strategy; never {@link Balance#DEFAULT}, which is already resolved
- * @param keyParameter the index of the parameter with {@link BalanceKey} or {@link MasterKey}, or {@link #NO_KEY}
+ * @param keyParameter the index of the parameter with {@link TaskKey}, or {@link #NO_KEY}
  */
 public record BalanceSettings(Balance strategy, int keyParameter) {
 
@@ -66,24 +64,22 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
      * Returns the index of the key parameter, or {@link #NO_KEY}.
      *
      * @param where names the method and its bean in error messages
-     * @param annotation the annotation that marks the key, on the method or in an interface
      */
-    static int keyParameter(String where, Method method, Class<? extends Annotation> annotation) {
-        String name = "@" + annotation.getSimpleName();
+    static int keyParameter(String where, Method method) {
         int found = NO_KEY;
         for (var parameter : new AnnotatedMethod(method).getMethodParameters()) {
-            if (!parameter.hasParameterAnnotation(annotation)) {
+            if (!parameter.hasParameterAnnotation(TaskKey.class)) {
                 continue;
             }
             if (found != NO_KEY) {
                 throw new InvalidTaskException(
-                        where + " has two parameters with " + name + ".",
+                        where + " has two parameters with @TaskKey.",
                         "Annotate only one parameter. For a composite key, join the parts and pass them as one parameter.");
             }
             found = parameter.getParameterIndex();
             if (!isKeyType(parameter.getParameterType())) {
                 throw new InvalidTaskException(
-                        where + " has " + name + " on a parameter of type "
+                        where + " has @TaskKey on a parameter of type "
                                 + parameter.getParameterType().getName()
                                 + ", whose string form may differ between nodes.",
                         "Annotate a parameter that is a string, number, enum, UUID, URI, date or time."

@@ -21,10 +21,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Balance;
-import org.hatask.BalanceKey;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.MasterKey;
 import org.hatask.OffRole;
 import org.hatask.Retry;
 import org.hatask.Role;
@@ -433,14 +431,8 @@ public final class TaskDefinitionFactory {
          */
         private String group(Role role) {
             String group = override.group() != null ? override.group() : placeholders.apply(annotation.group());
-            boolean hasKey = BalanceSettings.keyParameter(where, method, MasterKey.class) != BalanceSettings.NO_KEY;
+            boolean hasKey = BalanceSettings.keyParameter(where, method) != BalanceSettings.NO_KEY;
             if (group.isEmpty()) {
-                if (hasKey && override.group() == null) {
-                    throw invalid(
-                            "has a parameter with @MasterKey but no group.",
-                            "Set a group, such as @HaTask(role = MASTER, group = \"accounts\"), and set"
-                                    + " ha.groups.accounts.partitions=64.");
-                }
                 return group;
             }
             if (role != Role.MASTER) {
@@ -460,7 +452,7 @@ public final class TaskDefinitionFactory {
             }
             if (hasKey && !partitions.containsKey(group)) {
                 throw invalid(
-                        "has a parameter with @MasterKey, but the number of partitions of group '" + group
+                        "has a parameter with @TaskKey, but the number of partitions of group '" + group
                                 + "' is not set.",
                         "Set ha.groups." + group
                                 + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
@@ -475,7 +467,7 @@ public final class TaskDefinitionFactory {
                         hasKey
                                 ? "Move the group and the key to a second task with delivery = DIRECT, and call that task from"
                                         + " this method."
-                                : "Annotate the key parameter with @MasterKey, or use another group.");
+                                : "Annotate the key parameter with @TaskKey, or use another group.");
             }
             return group;
         }
@@ -515,14 +507,14 @@ public final class TaskDefinitionFactory {
          */
         private int partitionKey(String group) {
             return partitions != null && partitions.getOrDefault(group, 1) > 1
-                    ? BalanceSettings.keyParameter(where, method, MasterKey.class)
+                    ? BalanceSettings.keyParameter(where, method)
                     : BalanceSettings.NO_KEY;
         }
 
         private BalanceSettings balance(Role role, Delivery delivery) {
             Balance declared = or(override.balance(), annotation.balance());
             Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
-            int keyParameter = BalanceSettings.keyParameter(where, method, BalanceKey.class);
+            int keyParameter = BalanceSettings.keyParameter(where, method);
             if (delivery == Delivery.DURABLE) {
                 checkNotBalanced(declared, keyParameter);
                 return new BalanceSettings(balance, keyParameter);
@@ -533,7 +525,7 @@ public final class TaskDefinitionFactory {
                     && (role != Role.MASTER || declared == balance)) {
                 throw invalid(
                         "is balanced by consistent hash but has no key parameter.",
-                        "Annotate the key parameter with @BalanceKey, or choose another strategy with"
+                        "Annotate the key parameter with @TaskKey, or choose another strategy with"
                                 + " @HaTask(balance = …), ha.tasks.\"[" + name + "]\".balance or ha.dispatch.balance.");
             }
             return new BalanceSettings(balance, keyParameter);
@@ -552,9 +544,9 @@ public final class TaskDefinitionFactory {
             if (keyParameter != BalanceSettings.NO_KEY) {
                 throw new InvalidTaskException(
                         where
-                                + " is a durable task with @BalanceKey, but durable tasks are not balanced."
+                                + " is a durable task with @TaskKey, but durable tasks are not balanced."
                                 + " Tasks with the same key may run on different nodes at the same time.",
-                        "Remove @BalanceKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
+                        "Remove @TaskKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
             }
         }
 

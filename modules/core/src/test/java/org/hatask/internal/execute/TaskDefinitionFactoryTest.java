@@ -16,14 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.hatask.Balance;
-import org.hatask.BalanceKey;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.MasterKey;
 import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -479,7 +478,7 @@ class TaskDefinitionFactoryTest {
 
     interface Shop {
         @HaTask(balance = Balance.CONSISTENT_HASH)
-        void inInterface(int amount, @BalanceKey String customer);
+        void inInterface(int amount, @TaskKey String customer);
     }
 
     static class Keys implements Shop {
@@ -488,7 +487,7 @@ class TaskDefinitionFactoryTest {
         public void inInterface(int amount, String customer) {}
 
         @HaTask
-        public void byDefault(@BalanceKey long id) {}
+        public void byDefault(@TaskKey long id) {}
 
         @HaTask(balance = Balance.LOCAL_FIRST)
         public void without(String text) {}
@@ -568,17 +567,17 @@ class TaskDefinitionFactoryTest {
 
     static class RecordKey {
         @HaTask
-        public void task(@BalanceKey Money money) {}
+        public void task(@TaskKey Money money) {}
     }
 
     static class TwoKeys {
         @HaTask
-        public void task(@BalanceKey String one, @BalanceKey String two) {}
+        public void task(@TaskKey String one, @TaskKey String two) {}
     }
 
     @Test
     void aConsistentHashWithoutAUsableKeyFailsStartup() {
-        assertRefused(WithoutKey.class, "has no key parameter", "@BalanceKey");
+        assertRefused(WithoutKey.class, "has no key parameter", "@TaskKey");
         assertRefused(RecordKey.class, "Money", "as a separate parameter");
         assertRefused(TwoKeys.class, "two parameters", "Annotate only one");
     }
@@ -590,7 +589,7 @@ class TaskDefinitionFactoryTest {
 
     static class KeyedDurable {
         @HaTask(delivery = Delivery.DURABLE)
-        public void task(@BalanceKey String customer) {}
+        public void task(@TaskKey String customer) {}
     }
 
     static class Durable {
@@ -601,7 +600,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void aBalanceOnADurableTaskFailsStartup() {
         assertRefused(BalancedDurable.class, "balance = WEIGHTED", "ha.tasks.\"[desk.task]\".balance");
-        assertRefused(KeyedDurable.class, "@BalanceKey", "Remove @BalanceKey");
+        assertRefused(KeyedDurable.class, "@TaskKey", "Remove @TaskKey");
     }
 
     @Test
@@ -630,27 +629,27 @@ class TaskDefinitionFactoryTest {
 
     static class KeyWithoutGroup {
         @HaTask(role = Role.MASTER)
-        public void task(@MasterKey String account) {}
+        public void task(@TaskKey String account) {}
     }
 
     static class KeyOfUnknownGroup {
         @HaTask(role = Role.MASTER, group = "orders")
-        public void task(@MasterKey String order) {}
+        public void task(@TaskKey String order) {}
     }
 
-    static class WithoutMasterKey {
+    static class WithoutTaskKey {
         @HaTask(role = Role.MASTER, group = "accounts")
         public void task(String account) {}
     }
 
-    static class DurableWithMasterKey {
+    static class DurableWithTaskKey {
         @HaTask(role = Role.MASTER, group = "accounts", delivery = Delivery.DURABLE)
-        public void task(@MasterKey String account) {}
+        public void task(@TaskKey String account) {}
     }
 
     static class Keyed {
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void task(String text, @MasterKey String account) {}
+        public void task(String text, @TaskKey String account) {}
     }
 
     @Test
@@ -665,10 +664,9 @@ class TaskDefinitionFactoryTest {
                     assertThat(task.balance().key(new Object[] {"a", "b"})).isEqualTo("b");
                 });
         assertRefused(factory, OfWorkers.class, "the role ANY", "role = MASTER");
-        assertRefused(factory, KeyWithoutGroup.class, "no group", "group = \"accounts\"");
         assertRefused(factory, KeyOfUnknownGroup.class, "is not set", "ha.groups.orders.partitions=64");
-        assertRefused(factory, WithoutMasterKey.class, "64 partitions", "@MasterKey");
-        assertRefused(factory, DurableWithMasterKey.class, "durable or scheduled", "delivery = DIRECT");
+        assertRefused(factory, WithoutTaskKey.class, "64 partitions", "@TaskKey");
+        assertRefused(factory, DurableWithTaskKey.class, "durable or scheduled", "delivery = DIRECT");
     }
 
     @Test
@@ -697,7 +695,7 @@ class TaskDefinitionFactoryTest {
     static class Bank {
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void book(@MasterKey String account) {}
+        public void book(@TaskKey String account) {}
     }
 
     @Test

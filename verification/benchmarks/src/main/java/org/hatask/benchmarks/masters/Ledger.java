@@ -1,9 +1,9 @@
 package org.hatask.benchmarks.masters;
 
 import org.hatask.HaTask;
-import org.hatask.MasterKey;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.hatask.spi.JdbcFence;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
@@ -29,7 +29,7 @@ class Ledger {
     }
 
     @HaTask(role = Role.MASTER, group = "accounts", retry = @Retry(maxAttempts = 5))
-    public void bookByItsMaster(@MasterKey int account) {
+    public void bookByItsMaster(@TaskKey int account) {
         bookFenced(account);
     }
 

@@ -5,10 +5,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.MasterKey;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.TaskKey;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 
@@ -43,7 +43,7 @@ class Tasks {
 
     /** Works like {@link #write}, but runs on the master of the key. */
     @HaTask(name = "write-key", role = Role.MASTER, group = "keys", timeout = "6s")
-    public void writeKey(@MasterKey int key, String id) throws InterruptedException {
+    public void writeKey(@TaskKey int key, String id) throws InterruptedException {
         workAndWrite(id);
     }
 

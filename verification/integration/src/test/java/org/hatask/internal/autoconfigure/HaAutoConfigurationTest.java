@@ -183,9 +183,7 @@ class HaAutoConfigurationTest {
                 .run(context -> {
                     FailureAnalysis analysis = analyze(context.getStartupFailure());
                     assertThat(analysis.getDescription()).contains("any").contains("'desk'");
-                    assertThat(analysis.getAction())
-                            .contains("@BalanceKey")
-                            .contains("ha.tasks.\"[desk.any]\".balance");
+                    assertThat(analysis.getAction()).contains("@TaskKey").contains("ha.tasks.\"[desk.any]\".balance");
                 });
     }
 

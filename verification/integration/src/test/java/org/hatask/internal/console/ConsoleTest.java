@@ -28,11 +28,11 @@ import org.hatask.HaCluster;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
-import org.hatask.MasterKey;
 import org.hatask.OnNetty;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.TaskKey;
 import org.hatask.TaskState;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
@@ -96,7 +96,7 @@ class ConsoleTest {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void settle(@MasterKey String account) {}
+        public void settle(@TaskKey String account) {}
 
         @HaTask(role = Role.MASTER, group = "imports")
         public void load() {}

@@ -19,14 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Balance;
-import org.hatask.BalanceKey;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
-import org.hatask.MasterKey;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.TaskKey;
 import org.hatask.TaskTimeoutException;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
@@ -58,7 +57,7 @@ class MetricsTest {
         }
 
         @HaTask(role = Role.MASTER, group = "accounts")
-        public void book(@MasterKey String account) {}
+        public void book(@TaskKey String account) {}
 
         @HaTask(role = Role.WORKER)
         public String quote(String name) {
@@ -73,7 +72,7 @@ class MetricsTest {
         }
 
         @HaTask(balance = Balance.CONSISTENT_HASH, retry = @Retry(maxAttempts = 3, delay = "1ms"))
-        public String flaky(@BalanceKey String key) throws IOException {
+        public String flaky(@TaskKey String key) throws IOException {
             if (TaskContext.current().attempt() < 3) {
                 throw new IOException("not yet");
             }

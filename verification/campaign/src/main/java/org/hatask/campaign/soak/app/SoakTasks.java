@@ -3,10 +3,10 @@ package org.hatask.campaign.soak.app;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.hatask.Balance;
-import org.hatask.BalanceKey;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
@@ -36,7 +36,7 @@ class SoakTasks {
     }
 
     @HaTask(name = "hashed", role = Role.ANY, timeout = "4s", balance = Balance.CONSISTENT_HASH)
-    public String hashed(@BalanceKey String key) {
+    public String hashed(@TaskKey String key) {
         return key;
     }
 

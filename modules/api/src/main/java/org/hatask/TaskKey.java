@@ -7,12 +7,19 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks the parameter of an {@link HaTask} method that provides the key for {@link Balance#CONSISTENT_HASH}. Other strategies ignore
- * the key. A method may have one such parameter, and a durable task may have none.
+ * Marks the parameter of an {@link HaTask} method that provides the key of a call. A method may have one such parameter.
+ *
+ * <ul>
+ *   <li>In a {@linkplain HaTask#group() group} with partitions, the key selects the partition, and therefore the master that executes
+ *       the call. That master may execute several calls of one key concurrently, unless the task is {@linkplain Limit#ordered() ordered}.
+ *   <li>With {@link Balance#CONSISTENT_HASH}, the key selects the node. Other strategies ignore the key.
+ *   <li>The keys of a durable task take turns, so that the backlog of one key does not delay the other keys. A {@link Limit} can apply
+ *       to each key, and can keep the tasks of a key in order.
+ * </ul>
  *
  * <pre>
  * &#64;HaTask(balance = Balance.CONSISTENT_HASH)
- * public Profile load(&#64;BalanceKey String customerId) { ... }
+ * public Profile load(&#64;TaskKey String customerId) { ... }
  * </pre>
  *
  * <p>The key is the text form of the argument, which must be the same on every node and Java version. The parameter must therefore be
@@ -23,4 +30,4 @@ import java.lang.annotation.Target;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)
-public @interface BalanceKey {}
+public @interface TaskKey {}
