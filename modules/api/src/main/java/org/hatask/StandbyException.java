@@ -3,7 +3,7 @@ package org.hatask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports that a {@link PrimaryOnly} bean was called on a node where it does not exist, because the node is on standby or is being
+ * Reports that a {@link MasterOnly} bean was called on a node where it does not exist, because the node is on standby or is being
  * promoted or demoted. The method was not started. The bean's {@link HaTask} methods do not throw this exception, because their calls
  * are forwarded to the primary.
  */

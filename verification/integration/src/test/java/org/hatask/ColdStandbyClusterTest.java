@@ -52,7 +52,7 @@ class ColdStandbyClusterTest {
         return RUNNING.computeIfAbsent(node, id -> new AtomicInteger()).get();
     }
 
-    @PrimaryOnly
+    @MasterOnly
     static class Feed implements SmartLifecycle {
 
         private final String node;
@@ -84,7 +84,7 @@ class ColdStandbyClusterTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     static class Desk {
 
         private final Feed feed;

@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
 class ReactiveApplicationTest {
 
     @Component
-    @PrimaryOnly
+    @MasterOnly
     static class Desk {
 
         private final HaCluster cluster;
@@ -68,7 +68,7 @@ class ReactiveApplicationTest {
     }
 
     @RestController
-    @PrimaryOnly
+    @MasterOnly
     static class MarkedPage {
 
         @GetMapping("/marked")

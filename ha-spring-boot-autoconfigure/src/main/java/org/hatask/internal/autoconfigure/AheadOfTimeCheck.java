@@ -1,6 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.standby.InvalidPrimaryOnlyException;
+import org.hatask.internal.standby.InvalidMasterOnlyException;
 import org.springframework.aot.AotDetector;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -11,7 +11,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Rejects cold standby in combination with ahead-of-time (AOT) processing, both during the build and at startup. Cold
- * standby, in which {@code @PrimaryOnly} beans start only when the node becomes master, changes the bean definitions at
+ * standby, in which {@code @MasterOnly} beans start only when the node becomes master, changes the bean definitions at
  * startup, but AOT processing has already turned the definitions into code.
  */
 final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
@@ -23,7 +23,7 @@ final class AheadOfTimeCheck implements ApplicationListener<ApplicationEnvironme
 
     static void check(ConfigurableEnvironment environment) {
         if (isAheadOfTime() && !HaDefaults.isStandalone(environment) && isCold(environment)) {
-            throw new InvalidPrimaryOnlyException(
+            throw new InvalidMasterOnlyException(
                     "ha.standby is cold, but the application is processed ahead of time (AOT), which does not"
                             + " support cold standby.",
                     "Start it without spring.aot.enabled, or set ha.standby to warm.");

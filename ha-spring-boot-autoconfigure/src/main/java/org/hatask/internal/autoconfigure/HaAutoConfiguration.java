@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.hatask.HaCluster;
-import org.hatask.PrimaryOnly;
+import org.hatask.MasterOnly;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.MasterElection;
@@ -547,7 +547,7 @@ public class HaAutoConfiguration {
                 identity.id(),
                 !inMemory && properties.ownNode().acceptsTasks(),
                 () -> registrar.registry().all().stream().anyMatch(task -> task.isDurable() || task.scheduled())
-                        || context.getBeanNamesForAnnotation(PrimaryOnly.class).length > 0);
+                        || context.getBeanNamesForAnnotation(MasterOnly.class).length > 0);
     }
 
     @Bean

@@ -295,7 +295,7 @@ public class HaCoordinationAutoConfiguration {
 
         /**
          * Updates the readiness at a planned change of master, so that traffic is refused before the
-         * {@code @PrimaryOnly} beans stop.
+         * {@code @MasterOnly} beans stop.
          */
         @Override
         public CompletableFuture<?> onHandOver(long epoch, String cause) {

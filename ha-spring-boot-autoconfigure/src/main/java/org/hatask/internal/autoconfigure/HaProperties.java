@@ -194,7 +194,7 @@ public record HaProperties(
     public enum Standby {
         /** All beans are started. A promotion only changes the role. */
         WARM,
-        /** Beans marked with {@link org.hatask.PrimaryOnly} are started only on promotion. */
+        /** Beans marked with {@link org.hatask.MasterOnly} are started only on promotion. */
         COLD
     }
 

@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.time.Clock;
 import org.hatask.StandbyException;
 import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.PrimaryOnlyBeans;
+import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
@@ -29,7 +29,7 @@ import org.springframework.web.servlet.ModelAndView;
 import reactor.core.publisher.Mono;
 
 /**
- * Configures cold standby, in which {@code @PrimaryOnly} beans exist only on the primary, which is the master of the
+ * Configures cold standby, in which {@code @MasterOnly} beans exist only on the primary, which is the master of the
  * primary-backup topology. On the other nodes, using such a bean throws a {@link StandbyException}.
  */
 @AutoConfiguration(after = HaAutoConfiguration.class)
@@ -38,13 +38,13 @@ import reactor.core.publisher.Mono;
 public class HaStandbyAutoConfiguration {
 
     @Bean
-    static PrimaryOnlyBeans haPrimaryOnlyBeans() {
-        return new PrimaryOnlyBeans();
+    static MasterOnlyBeans haMasterOnlyBeans() {
+        return new MasterOnlyBeans();
     }
 
     @Bean
     ColdStandby haColdStandby(
-            ConfigurableApplicationContext context, PrimaryOnlyBeans primaryOnlyBeans, Environment environment) {
+            ConfigurableApplicationContext context, MasterOnlyBeans primaryOnlyBeans, Environment environment) {
         return new ColdStandby(
                 context,
                 primaryOnlyBeans,

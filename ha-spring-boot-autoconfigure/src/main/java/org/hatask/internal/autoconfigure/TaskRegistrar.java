@@ -36,7 +36,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private static final Logger log = LoggerFactory.getLogger(TaskRegistrar.class);
 
     /**
-     * The scopes with one instance for all callers. {@code ha-primary} is the scope of {@code @PrimaryOnly} beans,
+     * The scopes with one instance for all callers. {@code ha-primary} is the scope of {@code @MasterOnly} beans,
      * which exist only on the master of the primary-backup topology.
      */
     private static final Set<String> SHARED_SCOPES =

@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.hatask.internal.standby.InvalidPrimaryOnlyException;
+import org.hatask.internal.standby.InvalidMasterOnlyException;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class AheadOfTimeCheckTest {
         environment.withProperty("ha.standby", "cold");
 
         assertThatThrownBy(this::process)
-                .isInstanceOf(InvalidPrimaryOnlyException.class)
+                .isInstanceOf(InvalidMasterOnlyException.class)
                 .hasMessageContaining("spring.aot.enabled");
     }
 

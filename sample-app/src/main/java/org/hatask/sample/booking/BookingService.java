@@ -3,7 +3,7 @@ package org.hatask.sample.booking;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.hatask.HaTask;
-import org.hatask.PrimaryOnly;
+import org.hatask.MasterOnly;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
@@ -20,11 +20,11 @@ import org.springframework.stereotype.Service;
  * Books trades on the master of the account, settles them on the master of the cluster, and creates reports on the workers. The
  * accounts are divided into partitions, and each partition has its own master.
  *
- * <p>{@code @PrimaryOnly} has an effect only with a cold standby. This bean then exists only on the primary, which is the master of the
+ * <p>{@code @MasterOnly} has an effect only with a cold standby. This bean then exists only on the primary, which is the master of the
  * cluster.
  */
 @Service
-@PrimaryOnly
+@MasterOnly
 public class BookingService {
 
     private static final Logger log = LoggerFactory.getLogger(BookingService.class);

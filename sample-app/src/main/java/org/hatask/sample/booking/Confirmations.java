@@ -5,7 +5,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.PrimaryOnly;
+import org.hatask.MasterOnly;
 import org.hatask.Retry;
 import org.hatask.sample.ThisNode;
 import org.springframework.dao.DuplicateKeyException;
@@ -16,11 +16,11 @@ import org.springframework.stereotype.Service;
  * Sends trade confirmations to the counterparty. This sample only inserts a table row, where a real service would send a message
  * through a connection to a messaging system.
  *
- * <p>{@code @PrimaryOnly} has an effect only with a cold standby, where the backup nodes must not open that connection. The bean then
+ * <p>{@code @MasterOnly} has an effect only with a cold standby, where the backup nodes must not open that connection. The bean then
  * exists only on the primary, which is the master of the cluster. With other settings, every node has the bean.
  */
 @Service
-@PrimaryOnly
+@MasterOnly
 public class Confirmations {
 
     private final JdbcClient jdbc;

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * @param appointed the current appointment or demotion by an operator, or null
  * @param actions the latest operator commands, oldest first
  * @param events the latest events that this node has seen, oldest first
- * @param standby the state of the {@code @PrimaryOnly} beans on this node; null unless {@code ha.standby} is cold
+ * @param standby the state of the {@code @MasterOnly} beans on this node; null unless {@code ha.standby} is cold
  */
 public record HaReport(
         Instant now,

@@ -259,7 +259,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     /**
-     * Returns the task of the invoked method, or null. A proxy may have no target, as for a {@code @PrimaryOnly} bean
+     * Returns the task of the invoked method, or null. A proxy may have no target, as for a {@code @MasterOnly} bean
      * on a standby node; the target class is then read from the proxy.
      */
     static @Nullable TaskDefinition taskOf(MethodInvocation invocation, Map<Method, TaskDefinition> tasks) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries out the promotion and demotion of this node as master of the cluster. The <em>duties</em>
- * ({@link MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @PrimaryOnly}
+ * ({@link MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @MasterOnly}
  * beans. <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
  *
  * <ul>
@@ -111,7 +111,7 @@ public final class MasterRole implements MastershipListener, Supervised {
      * @param executor executes tasks
      * @param election releases the mastership if the promotion fails
      * @param commandHandler records the results of operator commands
-     * @param duties starts and stops the {@code @PrimaryOnly} beans, if there are any
+     * @param duties starts and stops the {@code @MasterOnly} beans, if there are any
      */
     public record RoleCollaborators(
             TaskExecutor executor, MasterElection election, CommandHandler commandHandler, MasterDuties duties) {}
@@ -251,8 +251,8 @@ public final class MasterRole implements MastershipListener, Supervised {
             collaborators.get().duties().onDemoted(period.epoch);
         } catch (RuntimeException e) {
             log.error(
-                    "Failed to stop the master's duties (the @PrimaryOnly beans) of epoch {}; the demotion continues."
-                            + " Some @PrimaryOnly beans may still be running. If so, restart this node",
+                    "Failed to stop the master's duties (the @MasterOnly beans) of epoch {}; the demotion continues."
+                            + " Some @MasterOnly beans may still be running. If so, restart this node",
                     period.epoch,
                     e);
         }

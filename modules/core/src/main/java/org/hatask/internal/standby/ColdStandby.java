@@ -32,7 +32,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 
 /**
- * Keeps the {@code @PrimaryOnly} beans (the <em>marked</em> beans) running on only one node. Creates and starts them
+ * Keeps the {@code @MasterOnly} beans (the <em>marked</em> beans) running on only one node. Creates and starts them
  * when this node becomes the master (<em>promotion</em>), and stops and destroys them when its mastership ends
  * (<em>demotion</em>).
  *
@@ -69,7 +69,7 @@ public final class ColdStandby
     /** @param stopTimeout how long the beans of one lifecycle phase may take to stop */
     public ColdStandby(
             ConfigurableApplicationContext context,
-            PrimaryOnlyBeans marked,
+            MasterOnlyBeans marked,
             Duration stopTimeout,
             Clock clock,
             LongSupplier nanoTime) {
@@ -122,7 +122,7 @@ public final class ColdStandby
         scope.phase(ScopePhase.OPENING);
         try {
             contextRefreshed.await();
-            log.info("Promotion to primary in epoch {}: starting {} @PrimaryOnly beans", epoch, status.total());
+            log.info("Promotion to primary in epoch {}: starting {} @MasterOnly beans", epoch, status.total());
             createAll();
             // Starts the beans with automatic startup, as Spring does after a refresh of the context.
             lifecycles.onRefresh();
@@ -136,7 +136,7 @@ public final class ColdStandby
         status = status.withProblem(null);
         setState(StandbyState.ACTIVE);
         log.info(
-                "Started {} of {} @PrimaryOnly beans in {}",
+                "Started {} of {} @MasterOnly beans in {}",
                 status.started(),
                 status.total(),
                 Durations.format(elapsedSince(start)));
@@ -238,10 +238,10 @@ public final class ColdStandby
         }
         long start = nanoTime.getAsLong();
         List<MarkedBean> createdBeans = scope.newestFirst();
-        log.info("{}: stopping {} @PrimaryOnly beans", cause, createdBeans.size());
+        log.info("{}: stopping {} @MasterOnly beans", cause, createdBeans.size());
         stopAndDestroyAll();
         setState(StandbyState.STANDBY);
-        log.info("Stopped {} @PrimaryOnly beans in {}", createdBeans.size(), Durations.format(elapsedSince(start)));
+        log.info("Stopped {} @MasterOnly beans in {}", createdBeans.size(), Durations.format(elapsedSince(start)));
     }
 
     /** Never throws. The failure of a bean is logged, and the remaining beans are still stopped. */
@@ -294,7 +294,7 @@ public final class ColdStandby
         if (!lockOrInterrupt()) {
             log.error(
                     "Bean '{}' is still being created and cannot be stopped; the shutdown continues without"
-                            + " stopping the @PrimaryOnly beans. Make the creation of this bean respond to interrupts",
+                            + " stopping the @MasterOnly beans. Make the creation of this bean respond to interrupts",
                     status.bean());
             return;
         }

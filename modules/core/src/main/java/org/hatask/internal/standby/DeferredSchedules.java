@@ -9,7 +9,7 @@ import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /**
- * Controls the {@code @Scheduled} methods of {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only
+ * Controls the {@code @Scheduled} methods of {@code @MasterOnly} beans (the <em>marked</em> beans), which exist only
  * while this node is the master. The methods start only after the whole promotion to master has succeeded, and are
  * cancelled first on demotion. Without this class, Spring would schedule a scoped bean as soon as the bean is created.
  * Spring would also fail to cancel the schedules of a proxied bean, because the destruction callback receives the

@@ -10,7 +10,7 @@ import org.springframework.beans.factory.support.InstantiationStrategy;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * Orders the creation of {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is
+ * Orders the creation of {@code @MasterOnly} beans (the <em>marked</em> beans), which exist only while this node is
  * the master. Creates the marked dependencies of a marked bean before that bean uses them. Injection only passes a
  * proxy and creates nothing, so the beans would otherwise be created in the order of their first calls.
  *

@@ -3,7 +3,7 @@ package org.hatask.internal.standby;
 import org.springframework.aop.scope.ScopedProxyUtils;
 
 /**
- * A bean that is annotated with {@link org.hatask.PrimaryOnly} and so exists only while this node is the master. Other
+ * A bean that is annotated with {@link org.hatask.MasterOnly} and so exists only while this node is the master. Other
  * beans are injected with a proxy, which always exists. The real bean behind the proxy is the <em>target</em>.
  *
  * @param name the bean name, under which the proxy is registered

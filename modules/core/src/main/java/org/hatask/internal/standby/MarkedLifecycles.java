@@ -11,11 +11,11 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 
 /**
- * Starts and stops {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is the
+ * Starts and stops {@code @MasterOnly} beans (the <em>marked</em> beans), which exist only while this node is the
  * master, if they implement {@link Lifecycle}. Spring's usual rules apply: phases, dependencies, {@code isAutoStartup},
  * and stop callbacks with a timeout.
  *
- * <p>The context's own lifecycle processor does not find these beans: {@link PrimaryOnlyBeans} has moved them to {@link
+ * <p>The context's own lifecycle processor does not find these beans: {@link MasterOnlyBeans} has moved them to {@link
  * PrimaryScope}, and has registered the factory of a proxy under each name. Callers must hold the lock of that scope,
  * so that no bean is created or destroyed meanwhile.
  */

@@ -23,7 +23,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The innermost advice on the proxy of a {@code @PrimaryOnly} bean. The proxy exists on every node, but the bean only
+ * The innermost advice on the proxy of a {@code @MasterOnly} bean. The proxy exists on every node, but the bean only
  * on the master, which is also called the primary. Forwards a call to the bean if the bean exists on this node, and
  * otherwise throws or returns a default. The bean is looked up only here, because outer advice may delay the call, for
  * example until there is a new primary. Thread-safe.
@@ -133,7 +133,7 @@ final class PrimaryGate implements MethodInterceptor {
         }
         return method.getReturnType() == int.class
                 ? Ordered.LOWEST_PRECEDENCE
-                : "@PrimaryOnly bean '" + bean.name() + "' (not active on this node)";
+                : "@MasterOnly bean '" + bean.name() + "' (not active on this node)";
     }
 
     private Object scopedObject(Method method) {
@@ -155,7 +155,7 @@ final class PrimaryGate implements MethodInterceptor {
                     case OPENING -> "this node is still being promoted and has not created the bean yet";
                     case OPEN, CLOSING -> "this node is being demoted";
                 };
-        return "Bean '" + bean.name() + "' is not available: it is marked with @PrimaryOnly and " + why
+        return "Bean '" + bean.name() + "' is not available: it is marked with @MasterOnly and " + why
                 + ". Call the bean through a @HaTask method, which runs on the primary, or promote this node."
                 + " /actuator/ha shows the current primary.";
     }

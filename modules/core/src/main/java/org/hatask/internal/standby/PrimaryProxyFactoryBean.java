@@ -14,7 +14,7 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Creates the proxy that is injected instead of a {@code @PrimaryOnly} bean, because the bean itself exists only while
+ * Creates the proxy that is injected instead of a {@code @MasterOnly} bean, because the bean itself exists only while
  * this node is the master. Extends {@link ScopedProxyFactoryBean}, because other code recognizes scoped proxies by that
  * type. Unlike Spring's proxy, this proxy looks up the bean only in the innermost advice, {@link PrimaryGate}. Outer
  * advice must be able to send the call of a task to another node even if the bean does not exist on this node.
@@ -50,7 +50,7 @@ final class PrimaryProxyFactoryBean extends ScopedProxyFactoryBean implements Be
         PrimaryScope scope = (PrimaryScope) ((ConfigurableBeanFactory) beans).getRegisteredScope(PrimaryScope.NAME);
         MarkedBean bean = scope == null ? null : scope.findByTargetName(ScopedProxyUtils.getTargetBeanName(name));
         if (scope == null || bean == null) {
-            throw new IllegalStateException("Bean '" + name + "' is not marked with @PrimaryOnly in this bean factory");
+            throw new IllegalStateException("Bean '" + name + "' is not marked with @MasterOnly in this bean factory");
         }
         ProxyFactory factory = new ProxyFactory();
         factory.setTargetSource(new NoTarget(bean));

@@ -23,7 +23,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.Scope;
 
 /**
- * The Spring scope for {@code @PrimaryOnly} beans (the <em>marked</em> beans), which exist only while this node is the
+ * The Spring scope for {@code @MasterOnly} beans (the <em>marked</em> beans), which exist only while this node is the
  * master (the <em>primary</em>). {@link ColdStandby} opens the scope on promotion to master and closes it on demotion;
  * a node with a closed scope is on <em>standby</em>. The scope holds the instances in creation order (dependencies
  * first).
@@ -158,7 +158,7 @@ final class PrimaryScope implements Scope {
         MarkedBean bean = findByTargetName(targetName);
         if (bean == null) {
             throw new IllegalStateException(
-                    "Scope " + NAME + " is for beans marked with @PrimaryOnly, not for '" + targetName + "'");
+                    "Scope " + NAME + " is for beans marked with @MasterOnly, not for '" + targetName + "'");
         }
         Object instance = instances.get(bean.name());
         if (instance != null) {
@@ -189,7 +189,7 @@ final class PrimaryScope implements Scope {
             // Spring replaces a null bean with a placeholder that equals null.
             if (instance.equals(null)) {
                 throw new IllegalStateException(
-                        "The @Bean method returned null, which is not allowed for the @PrimaryOnly bean '" + bean.name()
+                        "The @Bean method returned null, which is not allowed for the @MasterOnly bean '" + bean.name()
                                 + "'");
             }
             instances.put(bean.name(), instance);
@@ -258,7 +258,7 @@ final class PrimaryScope implements Scope {
         } catch (RuntimeException | Error e) {
             log.warn(
                     "Failed to destroy bean '{}'; continuing with the remaining beans."
-                            + " Resources of this @PrimaryOnly bean may stay open. Fix its destroy method",
+                            + " Resources of this @MasterOnly bean may stay open. Fix its destroy method",
                     name,
                     e);
         } finally {
@@ -270,7 +270,7 @@ final class PrimaryScope implements Scope {
     @Override
     public @Nullable Object remove(String targetName) {
         throw new UnsupportedOperationException("'" + targetName
-                + "' cannot be removed from its scope: a @PrimaryOnly bean exists until this node is demoted");
+                + "' cannot be removed from its scope: a @MasterOnly bean exists until this node is demoted");
     }
 
     @Override

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the {@code @PrimaryOnly} beans on this node, for operators. A promotion to master (the <em>primary</em>)
+ * The state of the {@code @MasterOnly} beans on this node, for operators. A promotion to master (the <em>primary</em>)
  * creates and starts these beans, and a demotion destroys them.
  *
  * @param state the current state
@@ -22,7 +22,7 @@ public record StandbyStatus(
         @Nullable String bean,
         @Nullable String problem) {
 
-    /** The state of the {@code @PrimaryOnly} beans as a whole. */
+    /** The state of the {@code @MasterOnly} beans as a whole. */
     public enum StandbyState {
         /** The beans do not exist. */
         STANDBY,

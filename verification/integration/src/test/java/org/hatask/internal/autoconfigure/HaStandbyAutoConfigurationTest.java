@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.Boot;
 import org.hatask.HaException;
 import org.hatask.HaTask;
+import org.hatask.MasterOnly;
 import org.hatask.NoMasterException;
-import org.hatask.PrimaryOnly;
 import org.hatask.StandbyException;
 import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaEndpoint;
@@ -23,7 +23,7 @@ import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.InvalidPrimaryOnlyException;
+import org.hatask.internal.standby.InvalidMasterOnlyException;
 import org.hatask.internal.standby.StandbyStatus;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,7 @@ class HaStandbyAutoConfigurationTest {
         int price();
     }
 
-    @PrimaryOnly
+    @MasterOnly
     static class Desk implements Pricing {
 
         Desk() {
@@ -207,7 +207,7 @@ class HaStandbyAutoConfigurationTest {
         }
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         Plain plain() {
             return new WithTask();
         }
@@ -224,7 +224,7 @@ class HaStandbyAutoConfigurationTest {
     // ---- web
 
     @RestController
-    @PrimaryOnly
+    @MasterOnly
     static class Controller {
         @GetMapping("/price")
         String price() {
@@ -250,26 +250,26 @@ class HaStandbyAutoConfigurationTest {
 
     // ---- rejected beans
 
-    @PrimaryOnly
+    @MasterOnly
     static class Processor implements BeanPostProcessor {}
 
-    @PrimaryOnly
+    @MasterOnly
     @Configuration(proxyBeanMethods = false)
     static class Config {}
 
-    @PrimaryOnly
+    @MasterOnly
     @ConfigurationProperties("x")
     static class Props {}
 
-    @PrimaryOnly
+    @MasterOnly
     @Scope("prototype")
     static class Prototype {}
 
-    @PrimaryOnly
+    @MasterOnly
     @Scope(value = "request", proxyMode = ScopedProxyMode.TARGET_CLASS)
     static class PerRequest {}
 
-    @PrimaryOnly
+    @MasterOnly
     static class Maker implements FactoryBean<String> {
         @Override
         public String getObject() {
@@ -282,10 +282,10 @@ class HaStandbyAutoConfigurationTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     static final class Final {}
 
-    @PrimaryOnly
+    @MasterOnly
     static class Declares {
         @Bean
         String other() {
@@ -293,20 +293,20 @@ class HaStandbyAutoConfigurationTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     static class Receiver {
         @JmsListener(destination = "orders")
         void receive(String order) {}
     }
 
-    @PrimaryOnly
+    @MasterOnly
     abstract static class Smart implements SmartApplicationListener {}
 
-    @PrimaryOnly
+    @MasterOnly
     abstract static class Filter implements jakarta.servlet.Filter {}
 
     @Test
-    void unsupportedPrimaryOnlyBeansFailStartupWithARemedy() {
+    void unsupportedMasterOnlyBeansFailStartupWithARemedy() {
         Map<Class<?>, String> refused = Map.of(
                 Receiver.class, "[receive]",
                 Processor.class, "Spring infrastructure",
@@ -323,11 +323,11 @@ class HaStandbyAutoConfigurationTest {
         refused.forEach((type, why) -> cold.withUserConfiguration(type).run(context -> {
             assertThat(context).as(type.getSimpleName()).hasFailed();
             assertThat(context.getStartupFailure())
-                    .isInstanceOf(InvalidPrimaryOnlyException.class)
+                    .isInstanceOf(InvalidMasterOnlyException.class)
                     .hasMessageContaining(type.getSimpleName())
                     .hasMessageContaining(why);
             FailureAnalysis analysis = new HaFailureAnalyzer().analyze(context.getStartupFailure());
-            assertThat(analysis.getDescription()).contains("@PrimaryOnly");
+            assertThat(analysis.getDescription()).contains("@MasterOnly");
             assertThat(analysis.getAction()).isNotBlank();
         }));
     }

@@ -17,7 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaException;
-import org.hatask.PrimaryOnly;
+import org.hatask.MasterOnly;
 import org.hatask.StandbyException;
 import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.junit.jupiter.api.AfterEach;
@@ -83,13 +83,13 @@ class ColdStandbyTest {
     static class Standby {
 
         @Bean
-        static PrimaryOnlyBeans primaryOnlyBeans() {
-            return new PrimaryOnlyBeans();
+        static MasterOnlyBeans primaryOnlyBeans() {
+            return new MasterOnlyBeans();
         }
 
         @Bean
         ColdStandby coldStandby(
-                ConfigurableApplicationContext application, PrimaryOnlyBeans marked, Environment environment) {
+                ConfigurableApplicationContext application, MasterOnlyBeans marked, Environment environment) {
             return new ColdStandby(application, marked, Duration.ofSeconds(10), Clock.systemUTC(), System::nanoTime);
         }
     }
@@ -108,7 +108,7 @@ class ColdStandbyTest {
 
     // Registered in reverse dependency order: the desk depends on the feed, and the feed on the book.
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("desk")
     static class Desk implements SmartInitializingSingleton {
 
@@ -142,7 +142,7 @@ class ColdStandbyTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("feed")
     static class Feed implements SmartLifecycle {
 
@@ -186,7 +186,7 @@ class ColdStandbyTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("book")
     static class Book implements SmartLifecycle {
 
@@ -332,7 +332,7 @@ class ColdStandbyTest {
         assertThat(context.getBean(Shop.class).trade()).isEqualTo("traded at 42");
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("broken")
     static class Broken {
 
@@ -459,7 +459,7 @@ class ColdStandbyTest {
     static class Pool {
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         ThreadPoolTaskExecutor pool() {
             return new ThreadPoolTaskExecutor();
         }
@@ -479,7 +479,7 @@ class ColdStandbyTest {
         assertThat(threads.isShutdown()).isTrue();
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("chicken")
     static class Chicken {
 
@@ -498,7 +498,7 @@ class ColdStandbyTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("egg")
     static class Egg {
 
@@ -540,7 +540,7 @@ class ColdStandbyTest {
 
     // ---- scheduling
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("ticker")
     static class Ticker {
 
@@ -618,7 +618,7 @@ class ColdStandbyTest {
 
     // ---- events
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("ear")
     static class Ear {
 
@@ -633,7 +633,7 @@ class ColdStandbyTest {
         }
     }
 
-    @PrimaryOnly
+    @MasterOnly
     @Component("oldEar")
     static class OldEar implements ApplicationListener<PayloadApplicationEvent<String>> {
 
@@ -698,7 +698,7 @@ class ColdStandbyTest {
     static class Injection {
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         @DependsOn("needed")
         @Order(2)
         Quotes second() {
@@ -706,7 +706,7 @@ class ColdStandbyTest {
         }
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         @Primary
         @Order(1)
         Quotes first() {
@@ -714,7 +714,7 @@ class ColdStandbyTest {
         }
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         @Qualifier("special")
         @Lazy
         Quotes third() {
@@ -722,21 +722,21 @@ class ColdStandbyTest {
         }
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         Needed needed() {
             LOG.add("new needed");
             return new Needed();
         }
 
         @Bean({"rate", "alias"})
-        @PrimaryOnly
+        @MasterOnly
         Rate rate() {
             LOG.add("rate over " + first().name());
             return new FixedRate("fixed");
         }
 
         @Bean
-        @PrimaryOnly
+        @MasterOnly
         Ranked ranked() {
             return new Ranked();
         }

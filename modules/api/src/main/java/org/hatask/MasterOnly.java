@@ -12,7 +12,7 @@ import java.lang.annotation.Target;
  *
  * <pre>
  * &#64;Component
- * &#64;PrimaryOnly
+ * &#64;MasterOnly
  * class FeedPoller implements SmartLifecycle { ... }
  * </pre>
  *
@@ -24,4 +24,4 @@ import java.lang.annotation.Target;
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
-public @interface PrimaryOnly {}
+public @interface MasterOnly {}

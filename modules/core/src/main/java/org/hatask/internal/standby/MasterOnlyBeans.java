@@ -4,7 +4,7 @@ import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.hatask.PrimaryOnly;
+import org.hatask.MasterOnly;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -20,14 +20,14 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.annotation.OrderUtils;
 
 /**
- * Removes the beans marked with {@link PrimaryOnly} from the application's startup, because they may exist only while
+ * Removes the beans marked with {@link MasterOnly} from the application's startup, because they may exist only while
  * this node is the master. {@link ColdStandby} creates them on promotion to master. Each bean moves to the {@link
  * PrimaryScope}, and a proxy is injected instead. This post-processor is registered only on nodes with cold standby.
  *
  * <p>The annotation is found on the bean's class, on its supertypes, and on its {@code @Bean} method. If a {@code
  * @Bean} method returns an interface, an annotation on the implementing class is not found.
  */
-public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcessor {
+public final class MasterOnlyBeans implements BeanDefinitionRegistryPostProcessor {
 
     private final Map<String, Boolean> declaredLazy = new HashMap<>();
 
@@ -51,18 +51,18 @@ public final class PrimaryOnlyBeans implements BeanDefinitionRegistryPostProcess
         }
     }
 
-    /** @throws InvalidPrimaryOnlyException if a marked bean does not support {@link PrimaryOnly} */
+    /** @throws InvalidMasterOnlyException if a marked bean does not support {@link MasterOnly} */
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
         DefaultListableBeanFactory beans = (DefaultListableBeanFactory) factory;
         Map<String, MarkedBean> marked = new LinkedHashMap<>();
-        PrimaryOnlyValidator validator = new PrimaryOnlyValidator(beans);
+        MasterOnlyValidator validator = new MasterOnlyValidator(beans);
         for (String name : beans.getBeanDefinitionNames()) {
             BeanDefinition definition = beans.getBeanDefinition(name);
             boolean proxy = definition instanceof RootBeanDefinition root && root.getDecoratedDefinition() != null;
             if (!definition.isAbstract()
                     && !proxy
-                    && beans.findAnnotationOnBean(name, PrimaryOnly.class, false) != null) {
+                    && beans.findAnnotationOnBean(name, MasterOnly.class, false) != null) {
                 Class<?> type = beans.getType(name, false);
                 validator.check(original(name), type, beans.getMergedBeanDefinition(name));
                 if (type != null) {

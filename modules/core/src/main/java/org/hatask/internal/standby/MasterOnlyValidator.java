@@ -25,14 +25,14 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans that do not support {@code @PrimaryOnly} at startup, with a reason and a remedy. A bean with that
+ * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. A bean with that
  * annotation (a <em>marked</em> bean) is replaced by a proxy, and exists only between the promotion of this node to
  * master and its demotion. Types of optional libraries are referenced by name.
  */
-record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
+record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
 
     private static final String REMOVE_ANNOTATION_REMEDY =
-            "Remove @PrimaryOnly from this bean, and mark the beans that contain the business logic instead.";
+            "Remove @MasterOnly from this bean, and mark the beans that contain the business logic instead.";
 
     private static final String PART_OF_THE_CONTAINER =
             "is Spring infrastructure, which every node needs before a promotion";
@@ -71,7 +71,7 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
      * Validates a marked bean.
      *
      * @param type the declared type of the bean, or null if the type cannot be determined
-     * @throws InvalidPrimaryOnlyException if the bean does not support {@code @PrimaryOnly}
+     * @throws InvalidMasterOnlyException if the bean does not support {@code @MasterOnly}
      */
     void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
         if (type == null) {
@@ -122,7 +122,7 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
                     name,
                     type,
                     "has the scope '" + scope + "', which has its own lifecycle",
-                    "Remove the scope, or remove @PrimaryOnly and mark the beans that use it.");
+                    "Remove the scope, or remove @MasterOnly and mark the beans that use it.");
         }
     }
 
@@ -152,9 +152,9 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
                     "has the message listeners " + found
                             + ". The messaging library manages their containers, and would keep delivering messages after"
                             + " a demotion",
-                    "Move the listener method to a bean without @PrimaryOnly, give the listener an id, and"
+                    "Move the listener method to a bean without @MasterOnly, give the listener an id, and"
                             + " disable its automatic startup. Then start and stop its container from a SmartLifecycle"
-                            + " with @PrimaryOnly. See docs/cold-standby.md for an example.");
+                            + " with @MasterOnly. See docs/cold-standby.md for an example.");
         }
     }
 
@@ -170,11 +170,10 @@ record PrimaryOnlyValidator(ConfigurableListableBeanFactory beans) {
                 && ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
-    private static InvalidPrimaryOnlyException invalid(
-            String name, @Nullable Class<?> type, String why, String remedy) {
-        return new InvalidPrimaryOnlyException(
+    private static InvalidMasterOnlyException invalid(String name, @Nullable Class<?> type, String why, String remedy) {
+        return new InvalidMasterOnlyException(
                 "Bean '" + name + "'" + (type == null ? "" : " of " + type.getName())
-                        + " is marked with @PrimaryOnly but " + why + ".",
+                        + " is marked with @MasterOnly but " + why + ".",
                 remedy);
     }
 }
