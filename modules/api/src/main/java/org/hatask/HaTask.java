@@ -101,6 +101,18 @@ public @interface HaTask {
     String group() default "";
 
     /**
+     * Lists the labels that a node needs to execute the task. A node declares its labels with {@code ha.node.labels}. If no node has
+     * all labels, a direct call fails with {@link NoNodeAvailableException}, and a durable task or a scheduled run waits. With a
+     * {@link #group()}, only nodes with these labels become masters of the group. By default no label is needed.
+     *
+     * <pre>
+     * &#64;HaTask(requires = "gpu")
+     * public Image render(Scene scene) { ... }
+     * </pre>
+     */
+    String[] requires() default {};
+
+    /**
      * Configures further attempts after the method has thrown an exception or timed out. By default there are none. A method with
      * retries should be idempotent.
      *
@@ -176,6 +188,29 @@ public @interface HaTask {
      * </pre>
      */
     Delivery delivery() default Delivery.DIRECT;
+
+    /**
+     * Sets the priority of a durable task or a scheduled run, from -1000 to 1000. Among the tasks that are due, a higher priority starts
+     * first. A running task is never stopped for another. So that low priorities do not starve, every fifth claim of a node first takes
+     * the tasks that have been due for more than a minute. {@code TaskSubmission.priority} sets the priority of a single task.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE, priority = 10)
+     * public void sendPasswordReset(long userId) { ... }
+     * </pre>
+     */
+    int priority() default 0;
+
+    /**
+     * Limits the concurrency and the rate of a durable or scheduled task in the whole cluster, or keeps the tasks of each key in order.
+     * By default there is no limit.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE, limit = &#64;Limit(rate = "100/1m", perKey = true))
+     * public void sync(&#64;TaskKey String shop) { ... }
+     * </pre>
+     */
+    Limit limit() default @Limit;
 
     /**
      * Selects the strategy that chooses among the nodes that may execute a direct call. The default is {@code ha.dispatch.balance}.

@@ -24,4 +24,11 @@ import java.lang.annotation.Target;
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
-public @interface MasterOnly {}
+public @interface MasterOnly {
+
+    /** Names the group whose master runs the bean. The group must have one partition. The default is the master of the cluster. */
+    String group() default "";
+
+    /** Lists the labels ({@code ha.node.labels}) that a node needs to become master of the {@link #group()}, which must be set. */
+    String[] requires() default {};
+}

@@ -2,10 +2,15 @@ package org.hatask.spi;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.hatask.NodeLoss;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the tasks that a worker requests from {@link TaskStore#claim}. {@link TaskStore} defines the terms
@@ -18,12 +23,28 @@ import org.hatask.NodeLoss;
  * @param atMost the maximum number of tasks, at least 1
  * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
  *     slot (the capacity to execute one task)
+ * @param limits the limits in the cluster. A task is claimed only if all limits that list its name allow that
+ * @param overdueBefore tasks that were due before this time are claimed first, oldest first and regardless of their priority; null to
+ *     claim strictly by priority
  */
 public record ClaimRequest(
-        Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
+        Lease holder,
+        Map<String, Claimable> tasks,
+        Duration leaveToOthers,
+        int atMost,
+        boolean inAdvance,
+        List<TaskLimit> limits,
+        @Nullable Instant overdueBefore) {
 
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
+        limits = List.copyOf(limits);
+    }
+
+    /** Creates a request without limits that claims strictly by priority. */
+    public ClaimRequest(
+            Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
+        this(holder, tasks, leaveToOthers, atMost, inAdvance, List.of(), null);
     }
 
     /**
@@ -34,12 +55,35 @@ public record ClaimRequest(
      *     none
      * @param others the ids of the other nodes that may execute the task
      * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
+     * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
      */
-    public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
+    public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
 
         public Claimable {
             others = Set.copyOf(others);
         }
+
+        /** Describes a task without a key. */
+        public Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
+            this(signature, epoch, others, onNodeLoss, false);
+        }
+    }
+
+    /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */
+    public boolean isControlled(String task) {
+        Claimable wanted = tasks.get(task);
+        return wanted != null
+                && (wanted.keyed()
+                        || limits.stream().anyMatch(limit -> limit.tasks().contains(task)));
+    }
+
+    /** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
+    public <T> Comparator<T> order(ToIntFunction<T> priority, Function<T, Instant> dueAt) {
+        return Comparator.<T>comparingInt(
+                        task -> overdueBefore != null && dueAt.apply(task).isBefore(overdueBefore)
+                                ? Integer.MIN_VALUE
+                                : -priority.applyAsInt(task))
+                .thenComparing(dueAt);
     }
 
     /** Returns whether the worker may claim the task, which must be due. */

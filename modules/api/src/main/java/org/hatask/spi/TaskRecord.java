@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  *     succeeded, or an operator dismissed the failure. While this time is set, the failure is <em>unresolved</em>: the
  *     cluster status reports it, and retention does not delete the task
  * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
+ * @param flow the key and the priority
  */
 public record TaskRecord(
         String id,
@@ -76,7 +77,8 @@ public record TaskRecord(
         @Nullable TaskFailure failure,
         @Nullable Instant endedAt,
         @Nullable Instant failedAt,
-        @Nullable StoredRecurrence recurrence) {
+        @Nullable StoredRecurrence recurrence,
+        TaskFlow flow) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
@@ -98,6 +100,8 @@ public record TaskRecord(
      */
     public TaskRecord {
         attempts = List.copyOf(attempts);
+        // A stored record may lack the field.
+        flow = Objects.requireNonNullElse(flow, TaskFlow.NONE);
         submittedAt = StoredValues.time(submittedAt);
         dueAt = StoredValues.time(dueAt);
         expiresAt = expiresAt == null ? null : StoredValues.time(expiresAt);
@@ -164,7 +168,8 @@ public record TaskRecord(
                 null,
                 null,
                 null,
-                null);
+                null,
+                TaskFlow.NONE);
     }
 
     /** Returns the number of the last attempt, or 0 before the first. */
@@ -223,7 +228,7 @@ public record TaskRecord(
      */
     public TaskRecord leasedTo(Lease holder) {
         require(TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(version, TaskState.LEASED, holder, attempts);
+        return with(version, TaskState.LEASED, holder, attempts, flow);
     }
 
     /**
@@ -240,12 +245,17 @@ public record TaskRecord(
             // Drops the second attempt, because the first one is always kept.
             newAttempts.remove(1);
         }
-        return with(version, TaskState.RUNNING, lease, newAttempts);
+        return with(version, TaskState.RUNNING, lease, newAttempts, flow);
     }
 
     /** Returns the same record with another version. */
     public TaskRecord withVersion(long newVersion) {
-        return with(newVersion, state, lease, attempts);
+        return with(newVersion, state, lease, attempts, flow);
+    }
+
+    /** Returns the same record with another key or priority. */
+    public TaskRecord withFlow(TaskFlow newFlow) {
+        return with(version, state, lease, attempts, newFlow);
     }
 
     /**
@@ -278,7 +288,8 @@ public record TaskRecord(
                 failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
                 endedAt,
                 failedAt,
-                recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""));
+                recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""),
+                flow);
     }
 
     /** Returns the snapshot of the task that the public API exposes. */
@@ -324,7 +335,11 @@ public record TaskRecord(
     }
 
     private TaskRecord with(
-            long newVersion, TaskState newState, @Nullable Lease newLease, List<TaskAttempt> newAttempts) {
+            long newVersion,
+            TaskState newState,
+            @Nullable Lease newLease,
+            List<TaskAttempt> newAttempts,
+            TaskFlow newFlow) {
         return new TaskRecord(
                 id,
                 newVersion,
@@ -350,6 +365,7 @@ public record TaskRecord(
                 failure,
                 endedAt,
                 failedAt,
-                recurrence);
+                recurrence,
+                newFlow);
     }
 }

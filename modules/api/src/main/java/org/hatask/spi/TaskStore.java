@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every
@@ -136,6 +137,48 @@ public interface TaskStore extends AutoCloseable {
      * latency, because the engine also polls.
      */
     default void addListener(Runnable listener) {}
+
+    // Flow control
+
+    /**
+     * Returns whether the store implements flow control: {@link TaskFlow}, the limits of a {@link ClaimRequest}, and the other methods
+     * that refer to this one. Otherwise an application that declares a key, a priority or a limit for a stored task fails at startup.
+     */
+    default boolean supportsFlowControl() {
+        return false;
+    }
+
+    /**
+     * Stores a task that has an idempotency key, in place of the task that owns the key. Joins a transaction as {@link #submit} does.
+     * Called only if the store {@linkplain #supportsFlowControl supports flow control}.
+     *
+     * <ul>
+     *   <li>If the owner is PENDING or in RETRY_WAIT, it keeps its id and gets the arguments, due time, time to live, key and priority of
+     *       the given task, and a new set of attempts.
+     *   <li>Otherwise the given task is stored and becomes the owner. If the former owner is LEASED or RUNNING, it is recorded as the
+     *       {@linkplain TaskFlow#predecessor predecessor}.
+     * </ul>
+     *
+     * @param task a record with version 0 and a new id
+     * @return the stored record that now owns the key
+     */
+    default TaskRecord replaceWaiting(TaskRecord task) {
+        throw new UnsupportedOperationException("This task store has no flow control");
+    }
+
+    /** Returns the values that operators have set, by the name of the limit. */
+    default Map<String, LimitOverride> limitOverrides() {
+        return Map.of();
+    }
+
+    /**
+     * Stores an operator's values for a limit. Called only if the store {@linkplain #supportsFlowControl supports flow control}.
+     *
+     * @param override null to restore the declared values
+     */
+    default void overrideLimit(String name, @Nullable LimitOverride override) {
+        throw new UnsupportedOperationException("This task store has no flow control");
+    }
 
     // Operators
 

@@ -128,7 +128,8 @@ final class SampleRecords {
                 draft.failure,
                 draft.endedAt,
                 draft.failedAt,
-                draft.recurrence);
+                draft.recurrence,
+                task.flow());
     }
 
     private static final class Draft {

@@ -3,10 +3,14 @@ package org.hatask.internal.cluster;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *     has a task
  * @param version the version of the application, or null; decides which node's schedule settings apply
  * @param links the directions in which the node uses links
+ * @param labels the labels from {@code ha.node.labels}
+ * @param limits the limits that the node declares for its stored tasks
  */
 public record Node(
         String id,
@@ -39,12 +45,16 @@ public record Node(
         Instant startedAt,
         @Nullable Map<String, Integer> tasks,
         @Nullable String version,
-        NodeLinks links) {
+        NodeLinks links,
+        Set<String> labels,
+        List<TaskLimit> limits) {
 
     public Node {
-        // A stored record may lack the field.
+        // A stored record may lack these fields.
         links = Objects.requireNonNullElse(links, NodeLinks.BOTH);
+        limits = limits == null ? List.of() : List.copyOf(limits);
         // Sorted, so that equal nodes serialize to equal bytes.
+        labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
     }
 
@@ -71,7 +81,9 @@ public record Node(
                 startedAt,
                 null,
                 null,
-                NodeLinks.BOTH);
+                NodeLinks.BOTH,
+                Set.of(),
+                List.of());
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -116,6 +128,36 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
+        return copy(newState, tasks, version, links, labels, limits);
+    }
+
+    public Node withTasks(@Nullable Map<String, Integer> newTasks) {
+        return copy(state, newTasks, version, links, labels, limits);
+    }
+
+    public Node withVersion(@Nullable String newVersion) {
+        return copy(state, tasks, newVersion, links, labels, limits);
+    }
+
+    public Node withLinks(NodeLinks newLinks) {
+        return copy(state, tasks, version, newLinks, labels, limits);
+    }
+
+    public Node withLabels(Set<String> newLabels) {
+        return copy(state, tasks, version, links, newLabels, limits);
+    }
+
+    public Node withLimits(List<TaskLimit> newLimits) {
+        return copy(state, tasks, version, links, labels, newLimits);
+    }
+
+    private Node copy(
+            NodeState newState,
+            @Nullable Map<String, Integer> newTasks,
+            @Nullable String newVersion,
+            NodeLinks newLinks,
+            Set<String> newLabels,
+            List<TaskLimit> newLimits) {
         return new Node(
                 id,
                 incarnation,
@@ -126,57 +168,11 @@ public record Node(
                 weight,
                 zone,
                 startedAt,
-                tasks,
-                version,
-                links);
-    }
-
-    public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return new Node(
-                id,
-                incarnation,
-                uri,
-                state,
-                masterEligible,
-                acceptsTasks,
-                weight,
-                zone,
-                startedAt,
                 newTasks,
-                version,
-                links);
-    }
-
-    public Node withVersion(@Nullable String newVersion) {
-        return new Node(
-                id,
-                incarnation,
-                uri,
-                state,
-                masterEligible,
-                acceptsTasks,
-                weight,
-                zone,
-                startedAt,
-                tasks,
                 newVersion,
-                links);
-    }
-
-    public Node withLinks(NodeLinks newLinks) {
-        return new Node(
-                id,
-                incarnation,
-                uri,
-                state,
-                masterEligible,
-                acceptsTasks,
-                weight,
-                zone,
-                startedAt,
-                tasks,
-                version,
-                newLinks);
+                newLinks,
+                newLabels,
+                newLimits);
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.Misfire;
@@ -30,6 +31,8 @@ import reactor.core.publisher.Mono;
  * @param method the method, as declared by the bean's class
  * @param role which nodes may execute the task
  * @param group the group whose master executes a {@code MASTER} task; empty for the master of the cluster
+ * @param requires the labels that a node needs to execute the task
+ * @param flow the priority and the limit
  * @param retry the retry settings
  * @param onNodeLoss whether the task runs again after the loss of its node or an interruption by a shutdown or a
  *     demotion
@@ -58,6 +61,8 @@ public record TaskDefinition(
         Method method,
         Role role,
         String group,
+        Set<String> requires,
+        FlowSettings flow,
         RetrySettings retry,
         NodeLoss onNodeLoss,
         Duration timeout,
@@ -121,6 +126,8 @@ public record TaskDefinition(
                 method,
                 role,
                 group,
+                requires,
+                flow,
                 retry,
                 onNodeLoss,
                 runLimits.timeout(),

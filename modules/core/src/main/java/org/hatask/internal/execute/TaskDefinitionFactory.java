@@ -248,6 +248,8 @@ public final class TaskDefinitionFactory {
                     method,
                     role,
                     group,
+                    Set.of(),
+                    FlowSettings.NONE,
                     retry,
                     or(override.onNodeLoss(), annotation.onNodeLoss()),
                     or(ownTimeout, defaults.timeout()),

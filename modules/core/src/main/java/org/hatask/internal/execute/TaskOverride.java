@@ -25,10 +25,22 @@ public record TaskOverride(
         @Nullable Balance balance,
         @Nullable Delivery delivery,
         @Nullable Misfire misfire,
-        @Nullable List<String> formerNames) {
+        @Nullable List<String> formerNames,
+        @Nullable List<String> requires,
+        @Nullable Integer priority,
+        @Nullable LimitProperties limit) {
 
     /** Overrides nothing. */
-    static final TaskOverride NONE = new TaskOverride(null, null, null, null, null, null, null, null, null, null, null);
+    static final TaskOverride NONE =
+            new TaskOverride(null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+
+    /** The configured attributes of {@link org.hatask.Limit}. A null component is not configured. */
+    public record LimitProperties(
+            @Nullable String name,
+            @Nullable Integer concurrency,
+            @Nullable String rate,
+            @Nullable Boolean perKey,
+            @Nullable Boolean ordered) {}
 
     /**
      * The configured retry settings. A null component is not configured. {@link RetrySettings} describes the

@@ -123,6 +123,9 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
+                null,
+                null,
+                null,
                 null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
@@ -506,8 +509,8 @@ class TaskDefinitionFactoryTest {
 
     @Test
     void configurationWinsOverTheAnnotationsBalance() {
-        TaskOverride weighted =
-                new TaskOverride(null, null, null, null, null, null, null, Balance.WEIGHTED, null, null, null);
+        TaskOverride weighted = new TaskOverride(
+                null, null, null, null, null, null, null, Balance.WEIGHTED, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
 
@@ -627,11 +630,6 @@ class TaskDefinitionFactoryTest {
         public void task() {}
     }
 
-    static class KeyWithoutGroup {
-        @HaTask(role = Role.MASTER)
-        public void task(@TaskKey String account) {}
-    }
-
     static class KeyOfUnknownGroup {
         @HaTask(role = Role.MASTER, group = "orders")
         public void task(@TaskKey String order) {}
@@ -700,7 +698,8 @@ class TaskDefinitionFactoryTest {
 
     @Test
     void configurationGivesTheTasksOfAGroupBackToTheClustersMaster() {
-        TaskOverride withoutGroup = new TaskOverride(null, "", null, null, null, null, null, null, null, null, null);
+        TaskOverride withoutGroup =
+                new TaskOverride(null, "", null, null, null, null, null, null, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
                 Tasks.DEFAULTS,

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,6 +31,7 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.BalanceSettings;
 import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.FlowSettings;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
 import org.hatask.internal.execute.TaskDefinition;
@@ -90,6 +92,8 @@ final class TestTasks {
                     String.class.getMethod("trim"),
                     Role.ANY,
                     "",
+                    Set.of(),
+                    FlowSettings.NONE,
                     new RetrySettings(1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of()),
                     NodeLoss.RERUN,
                     Duration.ofMinutes(1),

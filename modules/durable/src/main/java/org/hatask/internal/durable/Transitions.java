@@ -545,7 +545,8 @@ public final class Transitions {
                     failure,
                     endedAt,
                     failedAt,
-                    recurrence == null ? corruptRecurrence : recurrence.toStored());
+                    recurrence == null ? corruptRecurrence : recurrence.toStored(),
+                    before.flow());
         }
     }
 }

@@ -53,7 +53,8 @@ class CorruptRecurrenceTest {
                 null,
                 null,
                 null,
-                CORRUPT);
+                CORRUPT,
+                task.flow());
     }
 
     @Test

@@ -19,6 +19,7 @@ import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.Lease;
 import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -184,7 +185,8 @@ final class TaskRows {
                 time(row, "failed_at"),
                 recurrence == null
                         ? null
-                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"));
+                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"),
+                TaskFlow.NONE);
     }
 
     private static List<TaskAttempt> attempts(String json) {
