@@ -10,6 +10,8 @@ public enum Role {
     MASTER,
     /** Every node except the master. */
     WORKER,
-    /** Every node. This value is for tasks only; a node is always {@link #MASTER} or {@link #WORKER}. */
-    ANY
+    /** Any one node. This value is for tasks only; a node is always {@link #MASTER} or {@link #WORKER}. */
+    ANY,
+    /** Every node: one call runs the method once on each member. This value is for direct {@code void} tasks only. */
+    ALL
 }

@@ -289,7 +289,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                                                         task.balance().key(arguments)))
                                 != 0;
                     case WORKER -> !services.mastership().isHeld();
-                    case ANY -> true;
+                    case ANY, ALL -> true;
                 }
                 && services.cluster().view().self().acceptsTasks();
     }

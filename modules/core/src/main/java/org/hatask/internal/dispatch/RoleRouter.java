@@ -66,7 +66,7 @@ public final class RoleRouter {
         return switch (role) {
             case MASTER -> view.isMaster(node, partition);
             case WORKER -> !view.isMaster(node);
-            case ANY -> true;
+            case ANY, ALL -> true;
         };
     }
 
@@ -86,7 +86,7 @@ public final class RoleRouter {
                                 : "the task requires the master of " + partition + ", and the node is not that master";
                     case WORKER ->
                         view.isMaster(node) ? "the task requires a worker, and the node is the master" : null;
-                    case ANY -> null;
+                    case ANY, ALL -> null;
                 };
         if (wrongRole == null && !view.self().canCall(node)) {
             return MissingLinks.describe(view.self(), List.of(node));
@@ -166,7 +166,7 @@ public final class RoleRouter {
                         : "The master " + view.master().nodeId() + " of epoch "
                                 + view.master().epoch() + " is not accepting tasks. Members: " + members + ".";
             case WORKER -> "No worker is accepting tasks. Members: " + members + ". Start another node.";
-            case ANY -> "No member is accepting tasks. Members: " + members + ".";
+            case ANY, ALL -> "No member is accepting tasks. Members: " + members + ".";
         };
     }
 }

@@ -175,7 +175,7 @@ final class TaskPoller {
         return switch (task.role()) {
             case MASTER -> runner.epoch(task) != 0;
             case WORKER -> !master && !view.isMaster(view.self());
-            case ANY -> true;
+            case ANY, ALL -> true;
         };
     }
 
