@@ -15,6 +15,7 @@ import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.CrashWitnesses;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.groups.DeclarationGate;
@@ -536,6 +537,11 @@ public class HaAutoConfiguration {
                 task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),
                 properties.strategy() == HaProperties.ElectionMode.MANUAL);
+    }
+
+    @Bean
+    MasterComponents haMasterComponents() {
+        return new MasterComponents();
     }
 
     @Bean

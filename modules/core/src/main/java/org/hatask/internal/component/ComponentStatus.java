@@ -1,0 +1,35 @@
+package org.hatask.internal.component;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one {@code @MasterOnly} bean on this node.
+ *
+ * @param name the bean name
+ * @param group the group whose master runs the bean, or an empty string for the master of the cluster
+ * @param epoch the epoch under which the bean was started; 0 on standby and without a cluster
+ * @param since when the state was entered, by this node's clock
+ * @param problem the last failure, or null. A problem remains until the bean runs again
+ */
+public record ComponentStatus(
+        String name,
+        String group,
+        ComponentState state,
+        long epoch,
+        Instant since,
+        @Nullable String problem) {
+
+    /** The state of a component. */
+    public enum ComponentState {
+        /** This node does not hold the mastership. */
+        STANDBY,
+        STARTING,
+        RUNNING,
+        STOPPING,
+        /** The component has failed on this node. The node holds the mastership and will start the component again. */
+        FAILED,
+        /** The component has not stopped in time and may still be working. */
+        STUCK
+    }
+}
