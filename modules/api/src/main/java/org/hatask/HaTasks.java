@@ -107,7 +107,10 @@ public interface HaTasks {
      * Cancels a task. A waiting task never starts, and a running attempt is interrupted within about a second. The cancellation takes
      * effect immediately, even in a transaction that is later rolled back.
      *
-     * @return false if the task does not exist or is already in a final state
+     * <p>A {@link TaskState#FAILED} task can be cancelled until its failure is dismissed. The status then no longer reports the failure,
+     * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.
+     *
+     * @return false if the task does not exist, has succeeded, was cancelled before, or its failure was dismissed
      */
     boolean cancel(String taskId);
 }

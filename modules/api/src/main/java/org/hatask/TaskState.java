@@ -13,7 +13,7 @@ public enum TaskState {
     /** The method has returned. This state is final. */
     SUCCEEDED,
     /**
-     * The last attempt failed or has an unknown outcome, or the time to live has expired. Only an operator's retry changes this final
+     * The last attempt failed or has an unknown outcome, or the time to live has expired. Only a retry or a cancellation changes this final
      * state.
      */
     FAILED,

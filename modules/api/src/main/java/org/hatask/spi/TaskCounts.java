@@ -1,12 +1,15 @@
 package org.hatask.spi;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
@@ -15,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#waitsForItsNextRun
  *     schedules between two runs}
- * @param oldestDue the longest time for which a waiting task has been due, or null if no task is due
+ * @param oldestDueByTask the longest time for which a waiting task has been due, for each name that has a due task
  * @param unreadable the number of corrupt records, plus the unfinished tasks for which this node has no encryption key
  */
 public record TaskCounts(
-        Map<String, Map<TaskState, Long>> byTask, @Nullable Duration oldestDue, long unreadable) {
+        Map<String, Map<TaskState, Long>> byTask, Map<String, Duration> oldestDueByTask, long unreadable) {
 
     /** The count at which a store may stop counting the tasks of one name and state. This value means "at least this many". */
     public static final int CAP = 10_000;
@@ -31,16 +34,32 @@ public record TaskCounts(
 
     public TaskCounts {
         byTask = Collections.unmodifiableMap(new TreeMap<>(byTask));
+        oldestDueByTask = Map.copyOf(oldestDueByTask);
     }
 
     /** Counts the tasks, for a store that has them in memory. */
-    public static TaskCounts of(Stream<TaskRecord> tasks, @Nullable Duration oldestDue, long unreadable) {
+    public static TaskCounts of(Collection<TaskRecord> tasks, Instant now, long unreadable) {
         return new TaskCounts(
-                tasks.filter(task -> !task.waitsForItsNextRun())
+                tasks.stream()
+                        .filter(task -> !task.waitsForItsNextRun())
                         .collect(Collectors.groupingBy(
                                 TaskRecord::task, Collectors.groupingBy(TaskRecord::state, Collectors.counting()))),
-                oldestDue,
+                tasks.stream()
+                        .filter(task -> task.isDue(now))
+                        .collect(Collectors.toMap(
+                                TaskRecord::task,
+                                task -> Duration.between(task.dueAt(), now),
+                                BinaryOperator.maxBy(Duration::compareTo))),
                 unreadable);
+    }
+
+    /** Returns the longest time for which a task with one of the selected names has been due, or null if no such task is due. */
+    public @Nullable Duration oldestDue(Predicate<String> names) {
+        return oldestDueByTask.entrySet().stream()
+                .filter(task -> names.test(task.getKey()))
+                .map(Map.Entry::getValue)
+                .max(Duration::compareTo)
+                .orElse(null);
     }
 
     /** Returns the counts over all names, for every state and including zeros. */

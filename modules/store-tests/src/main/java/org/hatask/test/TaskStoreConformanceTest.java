@@ -671,7 +671,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(store.counts().byState())
                 .containsOnlyKeys(TaskState.values())
                 .containsValue(0L);
-        assertThat(store.counts().oldestDue()).isNull();
+        assertThat(store.counts().oldestDueByTask()).isEmpty();
         submit(task("mail").at(store.now().minusSeconds(100)).build(store));
         change(cancel(submit(task("mail").build(store)), store.now()));
         register("w.1");
@@ -682,7 +682,7 @@ public abstract class TaskStoreConformanceTest {
                 .containsEntry(TaskState.CANCELLED, 1L)
                 .containsEntry(TaskState.LEASED, 1L)
                 .containsEntry(TaskState.RUNNING, 0L);
-        assertThat(counts.oldestDue()).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
+        assertThat(counts.oldestDueByTask().get("mail")).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
         assertThat(counts.unreadable()).isZero();
     }
 

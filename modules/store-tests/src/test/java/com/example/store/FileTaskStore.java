@@ -224,13 +224,7 @@ final class FileTaskStore implements TaskStore {
 
     @Override
     public TaskCounts counts() {
-        Data data = read();
-        Instant now = now();
-        Duration oldestDue = data.where(task -> task.isDue(now))
-                .map(task -> Duration.between(task.dueAt(), now))
-                .max(Comparator.naturalOrder())
-                .orElse(null);
-        return TaskCounts.of(data.tasks().values().stream(), oldestDue, 0);
+        return TaskCounts.of(read().tasks().values(), now(), 0);
     }
 
     @Override

@@ -177,7 +177,7 @@ public final class DurableTaskOperations {
                     taskCounts.byState(),
                     taskCounts.byTask(),
                     TaskCounts.CAP,
-                    taskCounts.oldestDue(),
+                    taskCounts.oldestDue(name -> true),
                     manager.paused(),
                     manager.unrunnable(),
                     manager.failures(),

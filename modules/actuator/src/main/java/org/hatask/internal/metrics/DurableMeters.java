@@ -86,7 +86,7 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         TimeGauge.builder(
                         "ha.durable.oldest.due",
                         () -> gaugeValue(counts -> {
-                            Duration due = counts.oldestDue();
+                            Duration due = counts.oldestDue(name -> true);
                             return due == null ? 0 : due.toMillis() / 1e3;
                         }),
                         TimeUnit.SECONDS)

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -152,11 +153,12 @@ final class TaskIndex {
                         .merge(group.state(), (long) tasks.size(), Long::sum);
             }
         });
-        Duration oldestDue = waitingByDueTime.values().stream()
+        Map<String, Duration> oldestDue = waitingByDueTime.values().stream()
                 .flatMap(queue -> first(queue.values(), task -> task.isDue(now), 1).stream())
-                .map(task -> Duration.between(task.dueAt(), now))
-                .max(Comparator.naturalOrder())
-                .orElse(null);
+                .collect(Collectors.toMap(
+                        TaskRecord::task,
+                        task -> Duration.between(task.dueAt(), now),
+                        BinaryOperator.maxBy(Duration::compareTo)));
         return new TaskCounts(byTask, oldestDue, 0);
     }
 

@@ -237,7 +237,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /**
      * Cancels the task.
      *
-     * @return the changed task; empty if the task does not exist or has finished
+     * @return the changed task; empty if the task does not exist, or has finished and has no unresolved failure
      */
     public Optional<TaskRecord> cancel(String taskId) {
         return change(taskId, task -> Transitions.cancel(task, store().now()));

@@ -198,9 +198,12 @@ public final class Transitions {
         });
     }
 
-    /** Cancels the task. A RUNNING task only gets a cancellation request for its worker. Any other unfinished task becomes CANCELLED. */
+    /**
+     * Cancels the task. A RUNNING task only gets a cancellation request for its worker. Any other unfinished task becomes CANCELLED, and
+     * so does a FAILED task whose failure is unresolved.
+     */
     public static TaskRecord cancel(TaskRecord task, Instant now) {
-        if (task.state().isFinal()) {
+        if (task.state().isFinal() && (task.state() != TaskState.FAILED || task.failedAt() == null)) {
             throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
         }
         return edit(task, draft -> {

@@ -103,6 +103,8 @@ class TaskRecordTest {
                                 TaskState.RUNNING,
                                 TaskState.RETRY_WAIT,
                                 TaskState.CANCELLED,
+                                TaskState.FAILED,
+                                TaskState.CANCELLED,
                                 TaskState.PARKED,
                                 TaskState.CANCELLED)),
                 Map.entry(
@@ -121,6 +123,15 @@ class TaskRecordTest {
                                 .isThrownBy(() -> steps.get(step).apply(task));
                     }
                 })));
+    }
+
+    @Test
+    void cancellingResolvesAFailureButADismissedFailureIsFinal() {
+        TaskRecord failed = oneOfEach().get(TaskState.FAILED);
+
+        assertThat(Transitions.cancel(failed, LATER).failedAt()).isNull();
+        assertThatIllegalStateException()
+                .isThrownBy(() -> Transitions.cancel(Transitions.dismissFailure(failed), LATER));
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -159,12 +160,15 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return new TaskCounts(byTask, oldestDue(), unreadable);
     }
 
-    private @Nullable Duration oldestDue() {
-        return queues().stream()
-                .flatMap(queue -> queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED).stream())
-                .max(Comparator.naturalOrder())
-                .map(Duration::ofMillis)
-                .orElse(null);
+    private Map<String, Duration> oldestDue() {
+        Map<String, Duration> oldest = new HashMap<>();
+        for (TaskQueue queue : queues()) {
+            queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED)
+                    .map(Duration::ofMillis)
+                    .ifPresent(due ->
+                            oldest.merge(OneLine.of(queue.task()), due, BinaryOperator.maxBy(Duration::compareTo)));
+        }
+        return oldest;
     }
 
     Map<String, Long> dueCounts() {

@@ -932,7 +932,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord honest = submit(task("mail").build(newest));
 
         // Lists come last, because they quarantine the rows that the other statements must survive.
-        assertThat(newest.counts().oldestDue()).isPositive();
+        assertThat(newest.counts().oldestDue(name -> true)).isPositive();
         assertThat(newest.waiting()).isNotEmpty();
         assertThat(newest.failedRuns(100)).isNotEmpty();
         assertThat(newest.claim(request("w.1", ALL, 200)))

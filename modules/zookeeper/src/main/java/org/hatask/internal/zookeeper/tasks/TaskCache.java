@@ -202,13 +202,7 @@ final class TaskCache {
     }
 
     synchronized TaskCounts counts(Instant now) {
-        Duration oldest = waiting.stream()
-                .takeWhile(task -> !task.dueAt().isAfter(now))
-                .filter(task -> task.isDue(now))
-                .findFirst()
-                .map(task -> Duration.between(task.dueAt(), now))
-                .orElse(null);
-        return TaskCounts.of(tasks.values().stream(), oldest, quarantinedZxids.size());
+        return TaskCounts.of(tasks.values(), now, quarantinedZxids.size());
     }
 
     synchronized List<WaitingTasks> waiting() {
