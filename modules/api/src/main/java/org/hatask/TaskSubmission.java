@@ -39,6 +39,30 @@ public interface TaskSubmission {
     TaskSubmission timeToLive(Duration time);
 
     /**
+     * Sets the priority of this task, in place of {@link HaTask#priority()}. Needs the {@code jdbc} or {@code memory} task store.
+     *
+     * @param priority -1000 to 1000; higher starts first
+     * @return this submission
+     */
+    TaskSubmission priority(int priority);
+
+    /**
+     * Replaces the waiting task that has the same {@linkplain #idempotencyKey idempotency key}, instead of returning that task unchanged.
+     * Together with {@link #startAfter}, this debounces a series of updates. Needs the {@code jdbc} or {@code memory} task store.
+     *
+     * <ul>
+     *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
+     *       submission, and a new set of attempts. All its futures receive the result of the new arguments.
+     *   <li>If the task is running, one successor is stored, which starts after the running attempt. Later submissions replace that
+     *       successor. If the running attempt fails and is not repeated before the successor starts, the earlier task is cancelled.
+     *   <li>If there is no such task or the task has finished, a new task is stored.
+     * </ul>
+     *
+     * @return this submission
+     */
+    TaskSubmission replaceWaiting();
+
+    /**
      * Stores the task. Without an open transaction, the task is stored when this method returns. This also applies in the callbacks
      * after a commit or rollback.
      *
@@ -46,7 +70,8 @@ public interface TaskSubmission {
      * it can. Otherwise the task is stored right after the commit, and the commit throws if that fails.
      *
      * @return the stored task, or the existing task with the same idempotency key
-     * @throws IllegalArgumentException if the time to live is not longer than the delay
+     * @throws IllegalArgumentException if the time to live is not longer than the delay, {@link #replaceWaiting} has no idempotency key,
+     *     or the task store does not support an option
      * @throws TaskStoreException if the store is unavailable or full, the arguments are too large, or the transaction is routed to a
      *     database that no node polls. The task is then not stored, except that the outcome of a
      *     {@link org.hatask.spi.StoreUnavailableException} may be unknown

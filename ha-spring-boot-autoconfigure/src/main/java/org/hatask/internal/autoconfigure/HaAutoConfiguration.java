@@ -207,7 +207,7 @@ public class HaAutoConfiguration {
             HaProperties properties,
             Environment environment) {
         Map<String, TaskOverride> configured = properties.tasks();
-        return new TaskRegistrar(beans, processor, definitions, configured.keySet(), environment);
+        return new TaskRegistrar(beans, processor, definitions, configured.keySet(), properties.limits(), environment);
     }
 
     @Bean
@@ -523,7 +523,8 @@ public class HaAutoConfiguration {
                 () -> {
                     Node self = identity.complete();
                     identity.warnAboutDefaults(self, properties.strategy() == HaProperties.ElectionMode.MANUAL);
-                    return self.withTasks(NodeTasks.of(registrar.registry().signatures()));
+                    return self.withTasks(NodeTasks.of(registrar.registry().signatures()))
+                            .withLimits(registrar.registry().limits());
                 },
                 coordination,
                 gate::admit,

@@ -15,6 +15,7 @@ import org.hatask.Balance;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.WorkerSettings;
+import org.hatask.internal.execute.LimitSettings;
 import org.hatask.internal.execute.TaskOverride;
 import org.hatask.internal.failure.FailureSettings;
 import org.hatask.internal.jdbc.TableName;
@@ -53,6 +54,7 @@ import org.springframework.util.unit.DataSize;
  * @param metrics collection of metrics
  * @param console web page for operators
  * @param groups additional masterships, by group name
+ * @param limits overrides of the limits of durable and scheduled tasks, by limit name
  * @param tasks overrides of the annotation's attributes, by task name
  */
 @ConfigurationProperties("ha")
@@ -77,6 +79,7 @@ public record HaProperties(
         @DefaultValue MetricsProperties metrics,
         @DefaultValue ConsoleProperties console,
         @DefaultValue Map<String, GroupProperties> groups,
+        @DefaultValue Map<String, LimitSettings> limits,
         @DefaultValue Map<String, TaskOverride> tasks) {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}");
@@ -114,6 +117,7 @@ public record HaProperties(
                 "ha.groups." + name + ".partitions",
                 group.partitions(),
                 "between 1 and " + Partition.MAX_COUNT));
+        limits = Map.copyOf(limits);
         tasks = Map.copyOf(tasks);
     }
 

@@ -4,13 +4,17 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hatask.internal.dispatch.HaTaskInterceptor;
 import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.LimitSettings;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +50,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private final HaTaskBeanPostProcessor processor;
     private final TaskDefinitionFactory definitionFactory;
     private final Set<String> configuredNames;
+    private final Map<String, LimitSettings> configuredLimits;
     private final Environment environment;
     private volatile @Nullable TaskRegistry registry;
 
@@ -54,17 +59,20 @@ final class TaskRegistrar implements SmartInitializingSingleton {
      *
      * @param processor tests whether a class has tasks, and caches the result
      * @param configuredNames the task names that appear below {@code ha.tasks}
+     * @param configuredLimits {@code ha.limits}, by limit name
      */
     TaskRegistrar(
             ConfigurableListableBeanFactory beans,
             HaTaskBeanPostProcessor processor,
             TaskDefinitionFactory definitions,
             Set<String> configuredNames,
+            Map<String, LimitSettings> configuredLimits,
             Environment environment) {
         this.beans = beans;
         this.processor = processor;
         this.definitionFactory = definitions;
         this.configuredNames = configuredNames;
+        this.configuredLimits = configuredLimits;
         this.environment = environment;
     }
 
@@ -105,7 +113,27 @@ final class TaskRegistrar implements SmartInitializingSingleton {
                         byName.keySet());
             }
         }
-        registry = new TaskRegistry(byName.values());
+        warnAboutUnknownLimits(byName.values());
+        registry = new TaskRegistry(byName.values(), configuredLimits);
+    }
+
+    private void warnAboutUnknownLimits(Collection<TaskDefinition> tasks) {
+        List<String> known = tasks.stream()
+                .filter(TaskDefinition::isStored)
+                .flatMap(task -> Stream.ofNullable(task.flow().limit()))
+                .map(TaskLimit::name)
+                .distinct()
+                .toList();
+        for (String name : configuredLimits.keySet()) {
+            if (!known.contains(name)) {
+                log.warn(
+                        "The properties under ha.limits.\"[{}]\" have no effect, because no durable or scheduled task has"
+                                + " a limit of this name. Correct the name, or give a task this limit with @Limit(name) or"
+                                + " ha.tasks.\"[name of the task]\".limit.name. Known limits: {}",
+                        name,
+                        known);
+            }
+        }
     }
 
     /**

@@ -28,6 +28,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.text.OneLine;
+import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,6 +124,7 @@ public final class RecordCodec {
         return tree(json)
                 .filter(ObjectNode.class::isInstance)
                 .map(record -> withoutInvalidTasks((ObjectNode) record))
+                .map(RecordCodec::withoutInvalidLimits)
                 .flatMap(record -> convert(record, Node.class))
                 .filter(node -> isValidName(node.id())
                         && isValidName(node.incarnation())
@@ -231,6 +233,15 @@ public final class RecordCodec {
             node.remove("tasks");
         }
         return node;
+    }
+
+    /** Removes the invalid limits. The node stays usable, and its other limits still apply. */
+    private static ObjectNode withoutInvalidLimits(ObjectNode node) {
+        ArrayNode valid = node.arrayNode();
+        for (JsonNode limit : node.path("limits")) {
+            convert(limit, TaskLimit.class).ifPresent(readable -> valid.add(limit));
+        }
+        return node.set("limits", valid);
     }
 
     /** Reads a record of any type without validation. Components of the result may be null. */

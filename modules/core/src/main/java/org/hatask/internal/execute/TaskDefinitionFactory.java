@@ -241,7 +241,8 @@ public final class TaskDefinitionFactory {
             Type result = resultType(async);
             Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
             Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
-            return new TaskDefinition(
+            FlowDeclaration flow = new FlowDeclaration(where, name);
+            TaskDefinition definition = new TaskDefinition(
                     name,
                     formerNames(),
                     beanName,
@@ -249,7 +250,7 @@ public final class TaskDefinitionFactory {
                     role,
                     group,
                     Set.of(),
-                    FlowSettings.NONE,
+                    flow.read(annotation, override, BalanceSettings.keyParameter(where, method), placeholders),
                     retry,
                     or(override.onNodeLoss(), annotation.onNodeLoss()),
                     or(ownTimeout, defaults.timeout()),
@@ -272,6 +273,8 @@ public final class TaskDefinitionFactory {
                     parameters,
                     result,
                     signature(parameters, result));
+            flow.check(definition);
+            return definition;
         }
 
         /** A durable function without a result returns as soon as its task is stored, as a void method does. */
@@ -452,7 +455,9 @@ public final class TaskDefinitionFactory {
             if (partitions == null) {
                 return "";
             }
-            if (hasKey && !partitions.containsKey(group)) {
+            boolean isStored =
+                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE || !schedules.isEmpty();
+            if (hasKey && !isStored && !partitions.containsKey(group)) {
                 throw invalid(
                         "has a parameter with @TaskKey, but the number of partitions of group '" + group
                                 + "' is not set.",
@@ -460,8 +465,6 @@ public final class TaskDefinitionFactory {
                                 + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
             }
             int partitionCount = partitions.getOrDefault(group, 1);
-            boolean isStored =
-                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE || !schedules.isEmpty();
             if (partitionCount > 1 && (!hasKey || isStored)) {
                 throw invalid(
                         "has the group '" + group + "' with " + partitionCount + " partitions, but "
@@ -518,7 +521,7 @@ public final class TaskDefinitionFactory {
             Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
             int keyParameter = BalanceSettings.keyParameter(where, method);
             if (delivery == Delivery.DURABLE) {
-                checkNotBalanced(declared, keyParameter);
+                checkNotBalanced(declared);
                 return new BalanceSettings(balance, keyParameter);
             }
             // A MASTER task has only one candidate node, so it needs no key if the strategy is merely the default.
@@ -534,7 +537,7 @@ public final class TaskDefinitionFactory {
         }
 
         /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
-        private void checkNotBalanced(Balance declared, int keyParameter) {
+        private void checkNotBalanced(Balance declared) {
             if (declared != Balance.DEFAULT) {
                 throw invalid(
                         "is a durable task with balance = " + declared
@@ -542,13 +545,6 @@ public final class TaskDefinitionFactory {
                         "Remove balance from @HaTask (or ha.tasks.\"[" + name
                                 + "]\".balance), or remove delivery = DURABLE (or ha.tasks.\"[" + name
                                 + "]\".delivery).");
-            }
-            if (keyParameter != BalanceSettings.NO_KEY) {
-                throw new InvalidTaskException(
-                        where
-                                + " is a durable task with @TaskKey, but durable tasks are not balanced."
-                                + " Tasks with the same key may run on different nodes at the same time.",
-                        "Remove @TaskKey, or remove delivery = DURABLE (or ha.tasks.\"[" + name + "]\".delivery).");
             }
         }
 

@@ -40,7 +40,11 @@ public record TaskOverride(
             @Nullable Integer concurrency,
             @Nullable String rate,
             @Nullable Boolean perKey,
-            @Nullable Boolean ordered) {}
+            @Nullable Boolean ordered) {
+
+        /** Overrides nothing. */
+        static final LimitProperties NONE = new LimitProperties(null, null, null, null, null);
+    }
 
     /**
      * The configured retry settings. A null component is not configured. {@link RetrySettings} describes the

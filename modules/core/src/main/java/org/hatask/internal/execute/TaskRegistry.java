@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Placements;
+import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,16 +23,25 @@ public final class TaskRegistry {
     /** The tasks by their names and former names. */
     private final Map<String, TaskDefinition> byAnyName = new HashMap<>();
 
+    private final List<TaskLimit> limits;
+
+    /** Creates a registry without {@code ha.limits}. */
+    public TaskRegistry(Collection<TaskDefinition> definitions) {
+        this(definitions, Map.of());
+    }
+
     /**
      * @param definitions tasks with different names
-     * @throws InvalidTaskException if a former name is not unique
+     * @param configuredLimits {@code ha.limits}, by limit name
+     * @throws InvalidTaskException if a former name is not unique, or a limit is invalid
      */
-    public TaskRegistry(Collection<TaskDefinition> definitions) {
+    public TaskRegistry(Collection<TaskDefinition> definitions, Map<String, LimitSettings> configuredLimits) {
         Map<String, TaskDefinition> byName = new TreeMap<>();
         definitions.forEach(task -> byName.put(task.name(), task));
         this.tasks = Collections.unmodifiableMap(byName);
         byAnyName.putAll(byName);
         byName.values().forEach(task -> task.formerNames().forEach(former -> addFormerName(former, task)));
+        this.limits = DeclaredLimits.of(byName.values(), configuredLimits);
     }
 
     private void addFormerName(String former, TaskDefinition task) {
@@ -59,6 +69,11 @@ public final class TaskRegistry {
     /** Returns all names of the task with this name or former name, or only the argument if there is no such task. */
     public List<String> names(String name) {
         return find(name).map(TaskDefinition::names).orElse(List.of(name));
+    }
+
+    /** Returns the limits that this node declares for its stored tasks, ordered by name. */
+    public List<TaskLimit> limits() {
+        return limits;
     }
 
     /** Returns all tasks, ordered by name. */

@@ -590,11 +590,6 @@ class TaskDefinitionFactoryTest {
         public void task() {}
     }
 
-    static class KeyedDurable {
-        @HaTask(delivery = Delivery.DURABLE)
-        public void task(@TaskKey String customer) {}
-    }
-
     static class Durable {
         @HaTask(delivery = Delivery.DURABLE)
         public void task(String customer) {}
@@ -603,7 +598,6 @@ class TaskDefinitionFactoryTest {
     @Test
     void aBalanceOnADurableTaskFailsStartup() {
         assertRefused(BalancedDurable.class, "balance = WEIGHTED", "ha.tasks.\"[desk.task]\".balance");
-        assertRefused(KeyedDurable.class, "@TaskKey", "Remove @TaskKey");
     }
 
     @Test

@@ -36,6 +36,7 @@ final class DurableRuntime {
     final Schedules schedules;
     final DeclaredSchedules declaredSchedules;
     final BacklogMonitor backlog;
+    final ClusterLimits limits;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");
@@ -64,11 +65,13 @@ final class DurableRuntime {
             results.notifyWaiters(task);
             manager.resolveEarlierRuns(task);
         };
+        limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         worker = new TaskWorker(
                 reservedStore,
                 storeMonitor,
                 settings,
                 dependencies,
+                limits,
                 schedules::replacementStep,
                 System::nanoTime,
                 onWritten);
@@ -93,6 +96,8 @@ final class DurableRuntime {
         new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor).scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
+        new PeriodicJob("read changed limits", limits::refresh, polling, storeMonitor)
+                .scheduleEvery(SUPERVISION_INTERVAL);
         new PeriodicJob("detect deadlocks", parents::check, polling, storeMonitor).scheduleEvery(SUPERVISION_INTERVAL);
         new PeriodicJob("start awaited tasks", () -> parents.admitChildren(worker::wake), polling, storeMonitor)
                 .scheduleEvery(POLL_INTERVAL);
@@ -117,6 +122,10 @@ final class DurableRuntime {
         ScheduledExecutorService scheduler = new GuardedScheduler(size, threads);
         schedulers.add(scheduler);
         return scheduler;
+    }
+
+    private void wakeWorker() {
+        worker.wake();
     }
 
     private void onViewChanged(ClusterView before, ClusterView after) {

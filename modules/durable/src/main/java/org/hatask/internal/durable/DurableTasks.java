@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +39,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.Durations;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -90,7 +92,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
-        PreparedSubmission submission = new PreparedSubmission(task, serializeArguments(task, arguments));
+        PreparedSubmission submission = new PreparedSubmission(new CheckedCall(
+                task, serializeArguments(task, arguments), task.flow().key(arguments)));
         if (scheduledTime != null) {
             // All nodes derive the same idempotency key from the scheduled time, so the store keeps one task per
             // time.
@@ -126,16 +129,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
-        CheckedCall call = checkCall(task, arguments);
-        return new PreparedSubmission(call.task(), call.arguments());
+        return new PreparedSubmission(checkCall(task, arguments));
     }
 
     /**
      * A call whose task and arguments were validated.
      *
      * @param arguments the serialized arguments
+     * @param taskKey the text of the {@link org.hatask.TaskKey} argument; null if the task has no key
      */
-    record CheckedCall(TaskDefinition task, String arguments) {}
+    record CheckedCall(
+            TaskDefinition task, String arguments, @Nullable String taskKey) {}
 
     /**
      * Validates and authorizes a call by task name, and serializes its arguments.
@@ -170,7 +174,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     e);
         }
         submissionCheck.requirePassed(definition, widened);
-        return new CheckedCall(definition, serialized);
+        return new CheckedCall(definition, serialized, definition.flow().key(widened));
     }
 
     /** Works like {@link #checkCall}, for a call that a schedule will make. */
@@ -220,10 +224,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         private @Nullable String key;
         private Duration delay = Duration.ZERO;
         private @Nullable Duration timeToLive;
+        private TaskFlow flow;
+        private boolean replaces;
 
-        PreparedSubmission(TaskDefinition task, String arguments) {
-            this.task = task;
-            this.arguments = arguments;
+        PreparedSubmission(CheckedCall call) {
+            this.task = call.task();
+            this.arguments = call.arguments();
+            this.flow = new TaskFlow(
+                    call.taskKey(), task.flow().priority(), call.taskKey() != null && manager.isOrdered(task), null);
         }
 
         @Override
@@ -264,12 +272,35 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
 
         @Override
+        public TaskSubmission priority(int priority) {
+            flow = new TaskFlow(flow.key(), priority, flow.ordered(), null);
+            return this;
+        }
+
+        @Override
+        public TaskSubmission replaceWaiting() {
+            replaces = true;
+            return this;
+        }
+
+        @Override
         public DurableTask submit() {
             return submitAll(List.of(this)).get(0);
         }
 
-        /** Compares the time to live with the delay. This check runs at submission, because the two values can be set in any order. */
-        private void requireTimeToLiveAboveDelay() {
+        /** Checks the options together. This check runs at submission, because the options can be set in any order. */
+        private void checkOptions() {
+            if (replaces && key == null) {
+                throw new IllegalArgumentException(
+                        "Task '" + task + "' is not submitted, because replaceWaiting() needs"
+                                + " an idempotency key to identify the task to replace. Also call idempotencyKey(…).");
+            }
+            if ((replaces || flow.priority() != 0) && !manager.store().supportsFlowControl()) {
+                throw new IllegalArgumentException(
+                        "Task '" + task + "' is not submitted, because the task store does not"
+                                + " support " + (replaces ? "replaceWaiting()" : "priorities")
+                                + ". Set ha.task-store.type=jdbc, or remove the option.");
+            }
             if (timeToLive != null && timeToLive.compareTo(delay) <= 0) {
                 throw new IllegalArgumentException("Task '" + task + "' would expire before its start: the delay is "
                         + Durations.format(delay) + " and the time to live is " + Durations.format(timeToLive)
@@ -292,16 +323,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
         private TaskRecord toRecord(String id, Instant now) {
             return TaskRecord.submitted(
-                    id,
-                    storedName(),
-                    task.signature(),
-                    new RecordedCall(callerContext.capture(task.name()), arguments).text(),
-                    now,
-                    cluster.view().self().id(),
-                    key,
-                    delay,
-                    timeToLive,
-                    task.retry().maxAttempts());
+                            id,
+                            storedName(),
+                            task.signature(),
+                            new RecordedCall(callerContext.capture(task.name()), arguments).text(),
+                            now,
+                            cluster.view().self().id(),
+                            key,
+                            delay,
+                            timeToLive,
+                            task.retry().maxAttempts())
+                    .withFlow(flow);
         }
     }
 
@@ -313,7 +345,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         if (prepared.isEmpty()) {
             return List.of();
         }
-        prepared.forEach(PreparedSubmission::requireTimeToLiveAboveDelay);
+        prepared.forEach(PreparedSubmission::checkOptions);
         return submit(prepared, stored -> {}, reason -> {}).stream()
                 .map(TaskRecord::view)
                 .toList();
@@ -347,13 +379,14 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
                 records.forEach(record -> requireFit(store, record));
-                List<TaskRecord> expected =
-                        records.stream().map(this::expectedRecord).toList();
+                List<TaskRecord> expected = IntStream.range(0, ids.size())
+                        .mapToObj(i -> expectedRecord(records.get(i), submissions.get(i).replaces))
+                        .toList();
                 Transaction.writeAfterCommit(
-                        changeDescription, () -> onStored.accept(store.submit(records)), notStored);
+                        changeDescription, () -> onStored.accept(write(store, submissions, records)), notStored);
                 return expected;
             }
-            List<TaskRecord> storedRecords = store.submit(records);
+            List<TaskRecord> storedRecords = write(store, submissions, records);
             Transaction.onCompletion(completion -> {
                 if (completion == Transaction.Completion.ROLLED_BACK) {
                     notStored.accept(Transaction.rollbackException(changeDescription));
@@ -370,6 +403,26 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
+    /** Stores the records in their order, with one call for each series of submissions that replace nothing. */
+    private static List<TaskRecord> write(
+            TaskStore store, List<PreparedSubmission> submissions, List<TaskRecord> records) {
+        if (submissions.stream().noneMatch(submission -> submission.replaces)) {
+            return store.submit(records);
+        }
+        records.forEach(record -> requireFit(store, record));
+        List<TaskRecord> stored = new ArrayList<>();
+        for (int i = 0; i <= records.size(); i++) {
+            boolean replaces = i < records.size() && submissions.get(i).replaces;
+            if ((replaces || i == records.size()) && stored.size() < i) {
+                stored.addAll(store.submit(records.subList(stored.size(), i)));
+            }
+            if (replaces) {
+                stored.add(store.replaceWaiting(records.get(i)));
+            }
+        }
+        return stored;
+    }
+
     /** Throws if the task is too large, while the transaction can still be rolled back. */
     private static void requireFit(TaskStore store, TaskRecord record) {
         if (!store.fits(record)) {
@@ -384,13 +437,16 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     /**
      * Returns the record that the store will hold after the commit. This is an earlier task with the same idempotency key, or else the
-     * given record.
+     * given record. A submission can replace the earlier task only while that task waits.
      */
-    private TaskRecord expectedRecord(TaskRecord record) {
+    private TaskRecord expectedRecord(TaskRecord record, boolean replaces) {
         String key = record.key();
         return key == null
                 ? record
-                : manager.find(record.task(), key).orElseGet(() -> Transaction.registerUnlessDuplicate(record));
+                : manager.find(record.task(), key)
+                        .filter(earlier -> !replaces
+                                || earlier.state().isOpen() && !earlier.state().isHeld())
+                        .orElseGet(() -> Transaction.registerUnlessDuplicate(record));
     }
 
     private static PreparedSubmission asPrepared(TaskSubmission submission) {

@@ -184,6 +184,12 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                 + Long.toString(lastId.incrementAndGet(), Character.MAX_RADIX);
     }
 
+    /** Returns whether the store must record the order of this task's submissions. Before the start, any limit may be ordered. */
+    boolean isOrdered(TaskDefinition task) {
+        return runtime.map(current -> current.limits.isOrdered(task.name()))
+                .orElse(task.flow().limit() != null);
+    }
+
     /** Wakes the poller after these tasks were stored, unless all of them are paused. */
     void onSubmitted(List<TaskRecord> tasks) {
         runtime.filter(current -> !tasks.stream().map(TaskRecord::task).allMatch(current.backlog::isPaused))
@@ -232,6 +238,15 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     public Schedules schedules() {
         return runtime.orElseThrow(() -> new HaException(notRunningReason())).schedules;
+    }
+
+    /**
+     * Returns the limits of the cluster.
+     *
+     * @throws HaException if the manager is not running
+     */
+    public ClusterLimits limits() {
+        return runtime.orElseThrow(() -> new HaException(notRunningReason())).limits;
     }
 
     /**

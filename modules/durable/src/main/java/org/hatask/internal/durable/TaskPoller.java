@@ -38,6 +38,7 @@ final class TaskPoller {
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
     private final TaskManager.DurableDependencies dependencies;
+    private final ClusterLimits limits;
     private final TaskRegistry registry;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
@@ -53,6 +54,7 @@ final class TaskPoller {
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
             TaskManager.DurableDependencies dependencies,
+            ClusterLimits limits,
             WorkerSettings settings,
             LongSupplier nanoTime) {
         this.store = store;
@@ -60,6 +62,7 @@ final class TaskPoller {
         this.claimedTasks = claimedTasks;
         this.runner = runner;
         this.dependencies = dependencies;
+        this.limits = limits;
         this.registry = dependencies.registry().get();
         this.settings = settings;
         this.nanoTime = nanoTime;
@@ -111,8 +114,8 @@ final class TaskPoller {
         boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
-        List<TaskRecord> records =
-                store.claim(new ClaimRequest(holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches));
+        List<TaskRecord> records = store.claim(new ClaimRequest(
+                holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches, limits.forClaim(), null));
         records.forEach(record -> accept(worker, record));
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
         return records.size() == atMost;
@@ -164,7 +167,12 @@ final class TaskPoller {
                 Set<String> others = otherEligibleNodes(view, task);
                 executable.put(
                         task.name(),
-                        new ClaimRequest.Claimable(task.signature(), runner.epoch(task), others, task.onNodeLoss()));
+                        new ClaimRequest.Claimable(
+                                task.signature(),
+                                runner.epoch(task),
+                                others,
+                                task.onNodeLoss(),
+                                task.flow().isKeyed()));
             }
         }
         return executable;

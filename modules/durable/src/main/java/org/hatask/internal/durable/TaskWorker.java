@@ -73,6 +73,7 @@ final class TaskWorker {
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
             TaskManager.DurableDependencies dependencies,
+            ClusterLimits limits,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
@@ -102,7 +103,7 @@ final class TaskWorker {
                 nanoTime,
                 onWritten,
                 this::onCapacityChanged);
-        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, settings, nanoTime);
+        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, settings, nanoTime);
         reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
     }
 

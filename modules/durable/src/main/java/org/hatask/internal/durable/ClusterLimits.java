@@ -1,0 +1,170 @@
+package org.hatask.internal.durable;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.LimitOverride;
+import org.hatask.spi.Rate;
+import org.hatask.spi.TaskLimit;
+import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines the limits that apply in the cluster. The <em>declared</em> limits are those of this node and of all members, with the
+ * strictest value of each attribute. The <em>effective</em> limits also contain the values that operators have stored. Thread-safe.
+ *
+ * <p>Two limits have the same name only while one version of the application applies that limit per key and another version does not.
+ */
+public final class ClusterLimits {
+
+    private static final Comparator<TaskLimit> IDENTITY =
+            Comparator.comparing(TaskLimit::name).thenComparing(TaskLimit::perKey);
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final Supplier<ClusterView> view;
+    private final Runnable onChange;
+
+    /** Guards the reads and writes of the overrides, so that an older read cannot replace a newer one. */
+    private final Object overridesLock = new Object();
+
+    /** Null before the first read. */
+    private volatile @Nullable Map<String, LimitOverride> overrides;
+
+    // Guarded by this object's monitor.
+    private @Nullable ClusterView mergedView;
+    private List<TaskLimit> declared;
+
+    /** @param onChange runs after the overrides have changed, because more tasks may then be allowed to start */
+    ClusterLimits(TaskStore store, TaskRegistry registry, Supplier<ClusterView> view, Runnable onChange) {
+        this.store = store;
+        this.registry = registry;
+        this.view = view;
+        this.onChange = onChange;
+        this.declared = registry.limits();
+    }
+
+    /** Returns the declared limits, ordered by name. A node that has dropped out of the cluster keeps the last limits. */
+    public synchronized List<TaskLimit> declared() {
+        ClusterView current = view.get();
+        if (current != mergedView && current.isJoined()) {
+            Map<TaskLimit, TaskLimit> merged = new TreeMap<>(IDENTITY);
+            Stream.concat(
+                            registry.limits().stream(),
+                            current.members().stream().flatMap(node -> node.limits().stream()))
+                    .forEach(limit -> merged.merge(limit, limit, ClusterLimits::strictest));
+            declared = List.copyOf(merged.values());
+            mergedView = current;
+        }
+        return declared;
+    }
+
+    private static TaskLimit strictest(TaskLimit one, TaskLimit other) {
+        Set<String> tasks = new HashSet<>(one.tasks());
+        tasks.addAll(other.tasks());
+        return new TaskLimit(
+                one.name(),
+                tasks,
+                Stream.of(one.concurrency(), other.concurrency())
+                        .filter(concurrency -> concurrency > 0)
+                        .min(Comparator.naturalOrder())
+                        .orElse(0),
+                Stream.of(one.rate(), other.rate())
+                        .filter(Objects::nonNull)
+                        .max(Comparator.comparing(Rate::interval).thenComparing(Rate::count))
+                        .orElse(null),
+                one.perKey(),
+                one.ordered() || other.ordered());
+    }
+
+    /** Returns the effective limits, in the order of {@link #declared}. Does not read the store. */
+    public List<TaskLimit> effective() {
+        return withOverrides(declared());
+    }
+
+    private List<TaskLimit> withOverrides(List<TaskLimit> limits) {
+        return limits.stream()
+                .map(limit -> overrideOf(limit.name())
+                        .map(override -> new TaskLimit(
+                                limit.name(),
+                                limit.tasks(),
+                                Objects.requireNonNullElse(override.concurrency(), limit.concurrency()),
+                                override.rate() != null ? override.rate() : limit.rate(),
+                                limit.perKey(),
+                                limit.ordered()))
+                        .orElse(limit))
+                .toList();
+    }
+
+    /** Returns the operators' values from the last read, by limit name. The map may contain names that no member declares. */
+    public Map<String, LimitOverride> overrides() {
+        return Objects.requireNonNullElse(overrides, Map.of());
+    }
+
+    /** Returns the operator's values that apply to a limit. A limit with the name of its task keeps them when the task is renamed. */
+    public Optional<LimitOverride> overrideOf(String name) {
+        return Stream.concat(Stream.of(name), registry.names(name).stream())
+                .map(overrides()::get)
+                .filter(Objects::nonNull)
+                .findFirst();
+    }
+
+    /**
+     * Stores an operator's values for a limit. They apply on this node at once, and on the other nodes after their next {@link #refresh}.
+     *
+     * @param override null to restore the declared values
+     */
+    public void override(String name, @Nullable LimitOverride override) {
+        (override == null ? registry.names(name) : List.of(name)).forEach(each -> store.overrideLimit(each, override));
+        readOverrides();
+    }
+
+    /** Reads the operators' values from the store. A cluster without limits causes no read. */
+    void refresh() {
+        if (declared().isEmpty()) {
+            overrides = null;
+        } else {
+            readOverrides();
+        }
+    }
+
+    private void readOverrides() {
+        synchronized (overridesLock) {
+            Map<String, LimitOverride> before = overrides;
+            overrides = Map.copyOf(store.limitOverrides());
+            if (before != null && !before.equals(overrides)) {
+                onChange.run();
+            }
+        }
+    }
+
+    /** Returns the effective limits for a claim, and first reads the operators' values if this node has not read them yet. */
+    List<TaskLimit> forClaim() {
+        List<TaskLimit> limits = declared();
+        if (!limits.isEmpty() && overrides == null) {
+            readOverrides();
+        }
+        return withOverrides(limits);
+    }
+
+    /** Returns whether this node has been a member, and therefore has the limits of the other members. */
+    synchronized boolean hasMemberLimits() {
+        declared();
+        return mergedView != null;
+    }
+
+    /** Returns whether any member keeps the tasks of this name in order. */
+    boolean isOrdered(String task) {
+        return declared().stream()
+                .anyMatch(limit -> limit.ordered() && limit.tasks().contains(task));
+    }
+}
