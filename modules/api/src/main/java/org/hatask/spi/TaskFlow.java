@@ -3,7 +3,8 @@ package org.hatask.spi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the values of a stored task that determine when the task may start, relative to other tasks.
+ * Holds the values of a stored task that determine when the task may start, relative to other tasks. Only the priority changes
+ * in {@link TaskStore#replace}.
  *
  * @param key the text of the {@link org.hatask.TaskKey} argument, of any length and with any characters; null if the task has no key
  * @param priority higher starts first; between {@code -MAX_PRIORITY} and {@link #MAX_PRIORITY}
@@ -21,6 +22,9 @@ public record TaskFlow(
     /** The highest priority. */
     public static final int MAX_PRIORITY = 1000;
 
+    /** The maximum length of the key in a {@linkplain TaskRecord#summary summary}, in code points. */
+    public static final int MAX_SUMMARY_KEY = 200;
+
     /** The values of a task without a key and with the default priority. */
     public static final TaskFlow NONE = new TaskFlow(null, 0, false, null);
 
@@ -34,5 +38,12 @@ public record TaskFlow(
             throw new IllegalArgumentException(
                     "The priority " + priority + " is not between " + -MAX_PRIORITY + " and " + MAX_PRIORITY);
         }
+    }
+
+    TaskFlow summary() {
+        return key == null || key.codePointCount(0, key.length()) <= MAX_SUMMARY_KEY
+                ? this
+                : new TaskFlow(
+                        key.substring(0, key.offsetByCodePoints(0, MAX_SUMMARY_KEY)), priority, ordered, predecessor);
     }
 }

@@ -259,7 +259,8 @@ public record TaskRecord(
     }
 
     /**
-     * Returns the record without its payloads: arguments, result and serialized exception are left out, and a checkpoint is empty.
+     * Returns the record without its payloads: arguments, result and serialized exception are left out, a checkpoint is empty,
+     * and a long {@linkplain TaskFlow#key task key} is cut.
      * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
      */
     public TaskRecord summary() {
@@ -289,7 +290,7 @@ public record TaskRecord(
                 endedAt,
                 failedAt,
                 recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""),
-                flow);
+                flow.summary());
     }
 
     /** Returns the snapshot of the task that the public API exposes. */

@@ -18,7 +18,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
     private static final Set<String> LOCAL_METHODS =
-            Set.of("fits", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
+            Set.of("fits", "supportsFlowControl", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
 
     private final MovableClock clock;
 

@@ -15,6 +15,7 @@ import static org.hatask.test.SampleRecords.released;
 import static org.hatask.test.SampleRecords.reported;
 import static org.hatask.test.SampleRecords.schedule;
 import static org.hatask.test.SampleRecords.succeeded;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +32,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
@@ -38,10 +40,13 @@ import org.hatask.TaskStoreException;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.Lease;
+import org.hatask.spi.LimitOverride;
+import org.hatask.spi.Rate;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -147,6 +152,35 @@ public abstract class TaskStoreConformanceTest {
         TaskRecord done = change(succeeded(asked, store.now(), "\"ü€😀\""));
         assertThat(done.attempts()).hasSize(2);
         assertThat(done.endedAt()).isNotNull();
+    }
+
+    @Test
+    void flowValuesAreStoredUnchangedAndASummaryCutsALongKey() {
+        assumeTrue(store.supportsFlowControl());
+        List<TaskRecord> tasks = Stream.of("", "a\0%00%25 ü€😀 ", "😀\0".repeat(5000), "%".repeat(300))
+                .map(key -> task("mail").build(store).withFlow(new TaskFlow(key, -7, true, "former")))
+                .toList();
+        for (TaskRecord kept : store.submit(tasks)) {
+            assertThat(find(kept.id())).isEqualTo(kept);
+            assertThat(store.summaries(List.of(kept.id()))).containsExactly(kept.summary());
+            change(cancel(kept.withFlow(new TaskFlow(kept.flow().key(), 8, true, "former")), store.now()));
+        }
+        assertThat(tasks.get(2).summary().flow().key()).isEqualTo("😀\0".repeat(100));
+    }
+
+    @Test
+    void flowOverridesAreSharedChangedAndRemoved() {
+        assumeTrue(store.supportsFlowControl());
+        LimitOverride slow = new LimitOverride(null, new Rate(100, Duration.ofDays(366)));
+        store.overrideLimit("erp", new LimitOverride(5, null));
+        store.overrideLimit("ERP", new LimitOverride(1, null));
+        store.overrideLimit("shop", slow);
+        store.overrideLimit("erp", slow);
+        store.overrideLimit("shop", null);
+        store.overrideLimit("unknown", null);
+        try (OtherView other = new OtherView()) {
+            assertThat(other.store.limitOverrides()).isEqualTo(Map.of("erp", slow, "ERP", new LimitOverride(1, null)));
+        }
     }
 
     @Test

@@ -16,11 +16,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
+import org.hatask.spi.LimitOverride;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps durable tasks in the memory of this process. The store is meant for tests, and for a single node whose tasks need not survive a
@@ -35,6 +37,7 @@ public final class MemoryTaskStore implements TaskStore {
     private final Map<String, String> idByIdempotencyKey = new HashMap<>();
     private final Map<String, Instant> leaseEndsByWorker = new HashMap<>();
     private final Set<String> pausedNames = new TreeSet<>();
+    private final Map<String, LimitOverride> overridesByLimit = new HashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     /**
@@ -191,6 +194,21 @@ public final class MemoryTaskStore implements TaskStore {
     @Override
     public void addListener(Runnable listener) {
         listeners.add(listener);
+    }
+
+    @Override
+    public boolean supportsFlowControl() {
+        return true;
+    }
+
+    @Override
+    public synchronized Map<String, LimitOverride> limitOverrides() {
+        return Map.copyOf(overridesByLimit);
+    }
+
+    @Override
+    public synchronized void overrideLimit(String name, @Nullable LimitOverride override) {
+        overridesByLimit.compute(name, (same, former) -> override);
     }
 
     @Override

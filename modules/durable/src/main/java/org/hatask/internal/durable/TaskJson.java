@@ -20,6 +20,7 @@ import java.util.Optional;
 import org.hatask.spi.StoredRecurrence;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ public final class TaskJson {
 
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
+            .addMixIn(TaskRecord.class, WithoutDefaultFlow.class)
             .addModule(new SimpleModule()
                     .addSerializer(StoredRecurrence.class, new StdDelegatingSerializer(new FromStoredRecurrence()))
                     .addDeserializer(StoredRecurrence.class, new StdDelegatingDeserializer<>(new ToStoredRecurrence())))
@@ -62,6 +64,25 @@ public final class TaskJson {
         @Override
         public StoredRecurrence convert(Recurrence recurrence) {
             return recurrence.toStored();
+        }
+    }
+
+    /** Omits {@link TaskFlow#NONE} from the JSON of a record. */
+    private interface WithoutDefaultFlow {
+        @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = DefaultFlowFilter.class)
+        TaskFlow flow();
+    }
+
+    /** Jackson omits the values that a filter is equal to. */
+    private record DefaultFlowFilter() {
+        @Override
+        public boolean equals(@Nullable Object value) {
+            return TaskFlow.NONE.equals(value);
+        }
+
+        @Override
+        public int hashCode() {
+            return 0;
         }
     }
 

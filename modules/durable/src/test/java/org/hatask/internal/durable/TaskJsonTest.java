@@ -16,6 +16,7 @@ import org.hatask.internal.durable.Declarations.Declaration;
 import org.hatask.spi.Lease;
 import org.hatask.spi.StoredRecurrence;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,16 @@ class TaskJsonTest {
                     .started(NOW, 8, NodeLoss.RERUN),
             "half",
             "{\"page\":1}");
+
+    @Test
+    void onlyAFlowOtherThanTheDefaultIsWritten() {
+        TaskRecord plain =
+                TaskRecord.submitted("1", "mail", "()", "[]", Instant.EPOCH, "n1", null, Duration.ZERO, null, 1);
+        TaskRecord keyed = plain.withFlow(new TaskFlow("k", 0, false, null));
+        assertThat(TaskJson.write(plain)).asString().doesNotContain("flow");
+        assertThat(TaskJson.read(TaskJson.write(plain), 0)).contains(plain);
+        assertThat(TaskJson.read(TaskJson.write(keyed), 0)).contains(keyed);
+    }
 
     @Test
     void aRecordIsReadAsItWasWritten() {

@@ -20,6 +20,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     last_node_id     VARCHAR,
     ended_at         BIGINT,
     failed_at        BIGINT,
+    priority         INTEGER DEFAULT 0 NOT NULL,
+    key_hash         VARCHAR,
+    task_key         CLOB,
+    ordered          BOOLEAN DEFAULT FALSE NOT NULL,
+    predecessor      VARCHAR,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -73,6 +78,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     last_node_id     VARCHAR,
     ended_at         BIGINT  NOT NULL,
     failed_at        BIGINT,
+    priority         INTEGER DEFAULT 0 NOT NULL,
+    key_hash         VARCHAR,
+    task_key         CLOB,
+    ordered          BOOLEAN DEFAULT FALSE NOT NULL,
+    predecessor      VARCHAR,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -116,8 +126,18 @@ CREATE TABLE IF NOT EXISTS ha_task_paused (
     PRIMARY KEY (cluster, task)
 );
 
+-- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
+CREATE TABLE IF NOT EXISTS ha_task_override (
+    cluster          VARCHAR NOT NULL,
+    limit_name       VARCHAR NOT NULL,
+    concurrency      INTEGER,
+    rate_count       INTEGER,
+    rate_period      BIGINT,
+    PRIMARY KEY (cluster, limit_name)
+);
+
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 );
-INSERT INTO ha_task_schema (version) SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 2 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

@@ -22,6 +22,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     last_node_id     VARCHAR(255),
     ended_at         BIGINT,
     failed_at        BIGINT,
+    priority         INTEGER      NOT NULL DEFAULT 0,
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
+    task_key         LONGTEXT,
+    ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
+    predecessor      VARCHAR(100),
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -73,6 +78,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     last_node_id     VARCHAR(255),
     ended_at         BIGINT       NOT NULL,
     failed_at        BIGINT,
+    priority         INTEGER      NOT NULL DEFAULT 0,
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
+    task_key         LONGTEXT,
+    ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
+    predecessor      VARCHAR(100),
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -117,8 +127,18 @@ CREATE TABLE IF NOT EXISTS ha_task_paused (
     PRIMARY KEY (cluster, task)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
+-- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
+CREATE TABLE IF NOT EXISTS ha_task_override (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    limit_name       VARCHAR(255) NOT NULL,
+    concurrency      INTEGER,
+    rate_count       INTEGER,
+    rate_period      BIGINT,
+    PRIMARY KEY (cluster, limit_name)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 ) ENGINE = InnoDB;
-INSERT INTO ha_task_schema (version) SELECT 1 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 2 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

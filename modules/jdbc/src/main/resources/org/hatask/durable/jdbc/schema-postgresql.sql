@@ -22,6 +22,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     last_node_id     TEXT,
     ended_at         BIGINT,
     failed_at        BIGINT,
+    priority         INTEGER          NOT NULL DEFAULT 0,
+    key_hash         TEXT COLLATE "C",
+    task_key         TEXT,
+    ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
+    predecessor      TEXT COLLATE "C",
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -75,6 +80,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     last_node_id     TEXT,
     ended_at         BIGINT           NOT NULL,
     failed_at        BIGINT,
+    priority         INTEGER          NOT NULL DEFAULT 0,
+    key_hash         TEXT COLLATE "C",
+    task_key         TEXT,
+    ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
+    predecessor      TEXT COLLATE "C",
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -120,8 +130,18 @@ CREATE TABLE IF NOT EXISTS ha_task_paused (
     PRIMARY KEY (cluster, task)
 );
 
+-- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
+CREATE TABLE IF NOT EXISTS ha_task_override (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    limit_name       TEXT COLLATE "C" NOT NULL,
+    concurrency      INTEGER,
+    rate_count       INTEGER,
+    rate_period      BIGINT,
+    PRIMARY KEY (cluster, limit_name)
+);
+
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 );
-INSERT INTO ha_task_schema (version) SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 2 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

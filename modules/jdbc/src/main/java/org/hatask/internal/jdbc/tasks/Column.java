@@ -11,6 +11,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.jdbc.SqlSession;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Object> value) {
 
     /**
-     * The columns that only an insert writes. Here and in the updated columns, the id of the encryption key is null,
+     * The columns that only a submission writes. Here and in the updated columns, the id of the encryption key is null,
      * because {@link EncryptedColumns#write} supplies it.
      */
     private static final List<Column> INSERT_ONLY_COLUMNS = List.of(
@@ -35,6 +36,10 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("submitted_at", task -> millis(task.submittedAt())),
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
+            text("key_hash", task -> KeyHash.of(task.flow().key())),
+            text(KeyText.COLUMN, task -> KeyText.write(task.flow().key())),
+            new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
+            text("predecessor", task -> task.flow().predecessor()),
             text("arguments", TaskRecord::arguments),
             text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
 
@@ -44,6 +49,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
             number("due_at", task -> millis(task.dueAt())),
+            number("priority", task -> (long) task.flow().priority()),
             number("expires_at", task -> millis(task.expiresAt())),
             number("max_attempts", task -> (long) task.maxAttempts()),
             number("attempts_before", task -> (long) task.attemptsBefore()),
@@ -118,7 +124,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             case "arguments" -> "'' AS arguments";
             case "result" -> "NULL AS result";
             case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
-            case "failure", "recurrence" -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
+            case "failure", "recurrence", KeyText.COLUMN -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
             default -> name;
         };
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * stored in Base64. Thread-safe.
  *
  * <p>Two columns hold the ids of the encryption keys of a row, or are null for unencrypted values: one for the
- * arguments, which are written once, and one for the values that every update writes. With these columns, a statement
+ * arguments and the task key, which only a submission writes, and one for the values that every update writes. With these columns, a statement
  * can skip rows that this node cannot read. Such rows stay unchanged for a node that has the key.
  */
 final class EncryptedColumns {
@@ -28,11 +28,11 @@ final class EncryptedColumns {
     static final String UPDATE_KEY = "update_key";
 
     /** The columns that are encrypted. */
-    static final List<String> NAMES =
-            List.of("arguments", "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
+    static final List<String> NAMES = List.of(
+            "arguments", KeyText.COLUMN, "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
 
     /**
-     * Separates the two encrypted parts of a failure or recurrence: first a summary without the large serialized value,
+     * Separates the two encrypted parts of a failure, recurrence or task key: first a summary of limited size,
      * then the whole value. A list of tasks thus needs only the start of the column.
      */
     private static final char SUMMARY_END = ':';
@@ -133,7 +133,8 @@ final class EncryptedColumns {
     @Nullable
     String read(ResultSet row, String column, boolean whole) throws SQLException {
         String stored = row.getString(column);
-        String keyId = row.getString(column.equals("arguments") ? ARGUMENTS_KEY : UPDATE_KEY);
+        String keyId =
+                row.getString(column.equals("arguments") || column.equals(KeyText.COLUMN) ? ARGUMENTS_KEY : UPDATE_KEY);
         if (stored == null || !whole && (column.equals("arguments") || column.equals("checkpoint"))) {
             return stored;
         } else if (keyId == null) {
@@ -169,12 +170,14 @@ final class EncryptedColumns {
     }
 
     private static boolean hasSummary(String column) {
-        return column.equals("failure") || column.equals("recurrence");
+        return column.equals("failure") || column.equals("recurrence") || column.equals(KeyText.COLUMN);
     }
 
-    private static String summary(String column, String json) {
-        return column.equals("failure")
-                ? TaskJson.failureWithoutError(json)
-                : TaskJson.recurrenceWithoutArguments(json);
+    private static String summary(String column, String value) {
+        return switch (column) {
+            case "failure" -> TaskJson.failureWithoutError(value);
+            case "recurrence" -> TaskJson.recurrenceWithoutArguments(value);
+            default -> KeyText.summary(value);
+        };
     }
 }

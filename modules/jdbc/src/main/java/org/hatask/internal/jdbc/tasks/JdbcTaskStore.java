@@ -26,12 +26,14 @@ import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
+import org.hatask.spi.LimitOverride;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.spi.WaitingTasks;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
@@ -121,6 +123,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private final TaskQueries queries;
     private final CorruptRowQuarantine quarantine;
     private final EncryptionKeyScan keyScan;
+    private final OverrideTable overrides;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
     /** Creates a store in the database of the data source. Submissions join the transactions on this data source. */
@@ -156,6 +159,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         history = new TaskHistory(connections, quarantine);
         updates = new TaskUpdates(connections, history, quarantine);
         keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
+        overrides = new OverrideTable(connections);
         queries = new TaskQueries(connections, quarantine);
     }
 
@@ -417,6 +421,23 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     private List<String> names(String sql) {
         return connections.query(sql, Map.of(), row -> OneLine.of(row.getString(1)));
+    }
+
+    // Flow control
+
+    @Override
+    public boolean supportsFlowControl() {
+        return true;
+    }
+
+    @Override
+    public Map<String, LimitOverride> limitOverrides() {
+        return overrides.read();
+    }
+
+    @Override
+    public void overrideLimit(String name, @Nullable LimitOverride override) {
+        overrides.write(name, override);
     }
 
     // Operators

@@ -186,7 +186,11 @@ final class TaskRows {
                 recurrence == null
                         ? null
                         : require(TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"),
-                TaskFlow.NONE);
+                new TaskFlow(
+                        KeyText.read(encryptedColumns.read(row, KeyText.COLUMN, withPayloads)),
+                        row.getInt("priority"),
+                        row.getBoolean("ordered"),
+                        row.getString("predecessor")));
     }
 
     private static List<TaskAttempt> attempts(String json) {

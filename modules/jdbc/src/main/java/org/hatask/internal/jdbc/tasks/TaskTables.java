@@ -32,7 +32,8 @@ final class TaskTables {
             "SELECT {columns}, state_group, failed_task, retained_since FROM {history} WHERE 1 = 0",
             "SELECT cluster, task, idempotency_key, id FROM {keys} WHERE 1 = 0",
             "SELECT cluster, worker, lease_end FROM {workers} WHERE 1 = 0",
-            "SELECT cluster, task FROM {paused} WHERE 1 = 0");
+            "SELECT cluster, task FROM {paused} WHERE 1 = 0",
+            "SELECT cluster, limit_name, concurrency, rate_count, rate_period FROM {overrides} WHERE 1 = 0");
 
     private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
 
@@ -60,6 +61,7 @@ final class TaskTables {
                         Map.entry("keys", table + "_key"),
                         Map.entry("workers", table + "_worker"),
                         Map.entry("paused", table + "_paused"),
+                        Map.entry("overrides", table + "_override"),
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),

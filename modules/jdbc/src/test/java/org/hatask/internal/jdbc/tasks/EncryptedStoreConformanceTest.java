@@ -29,6 +29,7 @@ import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -66,7 +67,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         store = open(Mode.ON, KEY);
-        Stream.of("", "_history", "_key", "_worker", "_paused")
+        Stream.of("", "_history", "_key", "_worker", "_paused", "_override")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         return store;
     }
@@ -114,7 +115,9 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     }
 
     private static TaskRecord submitSecret(TaskStore to) {
-        return to.submit(List.of(task("mail").arguments(ARGUMENTS).build(to))).get(0);
+        return to.submit(List.of(
+                        task("mail").arguments(ARGUMENTS).build(to).withFlow(new TaskFlow(SECRET, 0, false, null))))
+                .get(0);
     }
 
     /** Stores a result, a failure, a running task, two equal schedules and a task due next month, all with the secret. */

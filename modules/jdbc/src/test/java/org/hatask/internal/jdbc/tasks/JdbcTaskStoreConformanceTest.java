@@ -70,6 +70,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             "ha_task_key",
             "ha_task_worker",
             "ha_task_paused",
+            "ha_task_override",
             "ha_task_schema",
             "application");
 
@@ -189,6 +190,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             assertThat(TransactionSynchronizationManager.getSynchronizations()).isEmpty();
             assertThat(TransactionSynchronizationManager.getResourceMap()).containsOnlyKeys(before);
         });
+    }
+
+    @Test
+    void flowOverridesThatAreCorruptAreSkipped(CapturedOutput output) {
+        jdbc.update("INSERT INTO ha_task_override VALUES ('shop', 'a', 0, NULL, NULL), ('shop', 'b', NULL, 5, NULL),"
+                + " ('shop', 'c', 2, NULL, NULL), ('other', 'd', 2, NULL, NULL)");
+        assertThat(newest.limitOverrides()).containsOnlyKeys("c");
+        assertThat(output).containsOnlyOnce("ha_task_override is invalid");
     }
 
     @Test
@@ -994,7 +1003,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ha_task", "ha_task_history", "ha_task_key", "ha_task_worker", "ha_task_paused"})
+    @ValueSource(
+            strings = {
+                "ha_task",
+                "ha_task_history",
+                "ha_task_key",
+                "ha_task_worker",
+                "ha_task_paused",
+                "ha_task_override"
+            })
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {
         jdbc.execute("DROP TABLE " + table);
         String script = settings().schema().scriptLocation(database());
@@ -1075,18 +1092,20 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
         assertThat(jdbc.queryForList("SELECT version FROM " + table + "_schema", Integer.class))
-                .containsExactly(1);
+                .containsExactly(2);
     }
 
     @Test
     void tablesOfAnotherSchemaVersionAreRefusedUnlessTheyAreCompatible() {
-        jdbc.update("UPDATE ha_task_schema SET version = 2");
+        jdbc.update("UPDATE ha_task_schema SET version = 1");
+        jdbc.execute("ALTER TABLE ha_task_override RENAME TO ha_task_absent");
         assertThatExceptionOfType(TaskTablesException.class)
                 .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
-                .withMessageContaining("schema version [2]")
-                .withMessageContaining("needs version 1");
+                .withMessageContaining("schema version [1]")
+                .withMessageContaining("needs version 2");
 
-        jdbc.update("INSERT INTO ha_task_schema VALUES (1)");
+        jdbc.execute("ALTER TABLE ha_task_absent RENAME TO ha_task_override");
+        jdbc.update("INSERT INTO ha_task_schema VALUES (2)");
         assertThat(open(pool, settings()).paused()).isEmpty();
     }
 
