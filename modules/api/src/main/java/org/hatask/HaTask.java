@@ -103,7 +103,9 @@ public @interface HaTask {
     /**
      * Lists the labels that a node needs to execute the task. A node declares its labels with {@code ha.node.labels}. If no node has
      * all labels, a direct call fails with {@link NoNodeAvailableException}, and a durable task or a scheduled run waits. With a
-     * {@link #group()}, only nodes with these labels become masters of the group. By default no label is needed.
+     * {@link #group()}, only nodes with these labels become masters of the group. A {@link Role#MASTER}
+     * task without a group needs the labels on every master-eligible node, or that node does not start. Supports placeholders. By
+     * default no label is needed.
      *
      * <pre>
      * &#64;HaTask(requires = "gpu")

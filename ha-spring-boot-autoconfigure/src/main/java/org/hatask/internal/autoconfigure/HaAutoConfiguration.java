@@ -521,7 +521,9 @@ public class HaAutoConfiguration {
                 name.value(),
                 cluster,
                 () -> {
-                    Node self = identity.complete();
+                    Node self = new RequiredLabels(identity.complete(), !properties.enabled())
+                            .addTasks(registrar.registry().all())
+                            .node();
                     identity.warnAboutDefaults(self, properties.strategy() == HaProperties.ElectionMode.MANUAL);
                     return self.withTasks(NodeTasks.of(registrar.registry().signatures()))
                             .withLimits(registrar.registry().limits());

@@ -8,11 +8,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.Role;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.WorkerSettings;
 import org.hatask.internal.execute.LimitSettings;
@@ -157,7 +159,15 @@ public record HaProperties(
         return enabled
                 ? node
                 : new NodeProperties(
-                        node.id(), node.host(), node.port(), node.scheme(), true, true, node.weight(), node.zone());
+                        node.id(),
+                        node.host(),
+                        node.port(),
+                        node.scheme(),
+                        true,
+                        true,
+                        node.weight(),
+                        node.zone(),
+                        node.labels());
     }
 
     /**
@@ -231,6 +241,8 @@ public record HaProperties(
      * @param weight share of the work relative to other nodes, at least 1. Used by the strategies weighted and
      *     consistent-hash
      * @param zone location of the node, such as a data center. Calls prefer nodes in the caller's zone
+     * @param labels abilities of this node, such as gpu. Only nodes with all labels that a task requires execute the
+     *     task
      */
     public record NodeProperties(
             @Nullable String id,
@@ -240,10 +252,12 @@ public record HaProperties(
             @DefaultValue("true") boolean masterEligible,
             @DefaultValue("true") boolean acceptsTasks,
             @DefaultValue("1") int weight,
-            @Nullable String zone) {
+            @Nullable String zone,
+            @DefaultValue Set<String> labels) {
 
         public NodeProperties {
             requireName("ha.node.id", id);
+            require(Labels.areValid(labels), "ha.node.labels", labels, Labels.SYNTAX);
             require(weight >= 1, "ha.node.weight", weight, "at least 1");
             require(
                     isBlank(host) || isHost(String.valueOf(host)),

@@ -242,7 +242,8 @@ final class NodeIdentity {
                         properties.weight(),
                         zone(),
                         startedAt)
-                .withVersion(version());
+                .withVersion(version())
+                .withLabels(properties.labels());
     }
 
     /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */

@@ -50,4 +50,10 @@ public @interface HaClusterTest {
 
     /** Lists properties for every node, each in the form {@code name=value}. */
     String[] properties() default {};
+
+    /**
+     * Lists the labels ({@code ha.node.labels}) of single nodes, each in the form {@code n1=gpu,eu}. A node keeps its labels when it is
+     * restarted. The id may also belong to a node that the test {@linkplain HaTestCluster#add adds}.
+     */
+    String[] labels() default {};
 }

@@ -138,6 +138,16 @@ public final class HaTestCluster {
             properties.addAll(List.of("spring.sql.init.mode=never", "spring.jpa.hibernate.ddl-auto=none"));
         }
         hasDatabase = true;
+        for (String labels : settings.labels()) {
+            String[] parts = labels.split("=", 2);
+            if (parts.length < 2) {
+                throw new IllegalArgumentException(
+                        "@HaClusterTest(labels = \"" + labels + "\") names no node. Use the form n1=gpu,eu.");
+            }
+            if (parts[0].strip().equals(node.id())) {
+                properties.add("ha.node.labels=" + parts[1]);
+            }
+        }
         properties.addAll(additional);
         TaskStoreConnection taskStoreConnection = new TaskStoreConnection(clock);
         CompletableFuture<NodeProcess> process = new CompletableFuture<>();

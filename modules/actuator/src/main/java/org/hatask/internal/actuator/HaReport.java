@@ -295,6 +295,7 @@ public record HaReport(
      * @param links the directions in which the member uses links
      * @param weight the member's relative share of the work
      * @param zone the member's zone, or null
+     * @param labels the member's labels
      * @param totals the member's statistics; null if the member has not responded recently
      * @param load the load from the last heartbeat; null without a link
      * @param inFlight the running and queued attempts from the last heartbeat, or null
@@ -318,6 +319,7 @@ public record HaReport(
             NodeLinks links,
             int weight,
             @Nullable String zone,
+            Set<String> labels,
             @Nullable CallTotals totals,
             @Nullable LoadInfo load,
             @Nullable Integer inFlight,

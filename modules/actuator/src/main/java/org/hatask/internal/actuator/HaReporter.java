@@ -18,11 +18,13 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.dispatch.MissingLinks;
+import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
@@ -179,10 +181,21 @@ public final class HaReporter {
                 standby.get(),
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),
+                missingLabels(view),
                 MissingLinks.findBlockedCalls(view, registry.get().all()),
                 durable.get(),
                 reachability.problems(),
                 supervisor.failure());
+    }
+
+    private MissingLabels missingLabels(ClusterView view) {
+        return new MissingLabels(
+                registry.get().all().stream()
+                        .filter(task ->
+                                task.role() != Role.MASTER && !task.requires().isEmpty())
+                        .collect(Collectors.toMap(TaskDefinition::name, task -> RoleRouter.missingLabels(view, task))),
+                view.assignment().groups().keySet().stream()
+                        .collect(Collectors.toMap(group -> group, view::labelsMissingForGroup)));
     }
 
     private Set<Role> roles(Predicate<TaskDefinition> selection) {

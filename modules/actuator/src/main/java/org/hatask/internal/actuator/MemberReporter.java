@@ -74,6 +74,7 @@ final class MemberReporter {
                 node.links(),
                 node.weight(),
                 node.zone(),
+                node.labels(),
                 statistics.totalsOf(node.id()),
                 load(report),
                 report == null ? null : report.inFlight(),

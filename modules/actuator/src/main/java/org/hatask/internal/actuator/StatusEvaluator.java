@@ -16,6 +16,8 @@ import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Labels;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskFailures;
@@ -51,6 +53,7 @@ final class StatusEvaluator {
      * @param manualElection whether an operator chooses the master
      * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
      * @param storedRoles the roles of the application's durable and scheduled tasks
+     * @param missingLabels the labels for lack of which no node can execute a task or become master of a group
      * @param blockedCalls the direct calls that this node cannot make for lack of links
      * @param durable the status of durable tasks, or null if the application has none
      * @param linkProblems the failed connections from and to this node
@@ -70,6 +73,7 @@ final class StatusEvaluator {
             @Nullable StandbyStatus standby,
             Set<Role> roles,
             Set<Role> storedRoles,
+            MissingLabels missingLabels,
             MissingLinks.@Nullable BlockedCalls blockedCalls,
             @Nullable DurableStatus durable,
             List<LinkProblem> linkProblems,
@@ -96,6 +100,7 @@ final class StatusEvaluator {
         if (input.durable() != null) {
             checkDurableTasks(input.durable());
         }
+        checkLabels();
         checkBlockedCalls();
         checkCoordination();
         input.members().forEach(this::checkMember);
@@ -355,6 +360,27 @@ final class StatusEvaluator {
         return node.acceptsTasks() && node.state().equals("UP") && (role != Role.WORKER || !isMaster(node));
     }
 
+    /** Adds one concern for each set of missing labels. */
+    private void checkLabels() {
+        Map<String, List<String>> workByLabels = new TreeMap<>();
+        Map.of(
+                        "task ",
+                        input.missingLabels().tasks(),
+                        "group ",
+                        input.missingLabels().groups())
+                .forEach((kind, missing) -> missing.forEach((name, labels) -> workByLabels
+                        .computeIfAbsent(Labels.describe(labels), any -> new ArrayList<>())
+                        .add(kind + name)));
+        workByLabels.forEach((labels, work) -> warn(
+                Runbook.MISSING_LABEL,
+                null,
+                "No available node has " + labels + " for "
+                        + OneLine.of(work.stream().sorted().collect(Collectors.joining(", ")), MAX_ERROR_LENGTH),
+                null,
+                "Start or resume a node with " + labels + " in ha.node.labels. For a group, that node must be"
+                        + " master-eligible; for a WORKER task, it must not be the master"));
+    }
+
     private void checkBlockedCalls() {
         MissingLinks.BlockedCalls blocked = input.blockedCalls();
         if (blocked != null) {
@@ -394,6 +420,9 @@ final class StatusEvaluator {
             return runnableCategories.isEmpty()
                     ? "No task can run"
                     : blockedCategories + " tasks cannot run, " + runnableCategories + " tasks can";
+        }
+        if (!input.missingLabels().equals(MissingLabels.NONE)) {
+            return "Tasks that require a missing label cannot run";
         }
         String waiting = storedRolesWithoutNode.stream().map(Role::name).collect(Collectors.joining(" and "));
         boolean callsFail =

@@ -16,6 +16,7 @@ import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.TaskStoreOutage;
@@ -63,6 +64,7 @@ class StatusEvaluatorTest {
                         null,
                         Set.of(Role.MASTER, Role.ANY),
                         storedRoles,
+                        MissingLabels.NONE,
                         null,
                         durable,
                         List.of(),
@@ -92,6 +94,7 @@ class StatusEvaluatorTest {
                 NodeLinks.BOTH,
                 1,
                 null,
+                Set.of(),
                 null,
                 null,
                 null,

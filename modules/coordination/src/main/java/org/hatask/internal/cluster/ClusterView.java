@@ -3,6 +3,8 @@ package org.hatask.internal.cluster;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +109,17 @@ public record ClusterView(
     /** Returns whether another member could become master. */
     public boolean canAnotherNodeBecomeMaster() {
         return members.stream().anyMatch(node -> node.mayBecomeMaster() && !node.isSameProcessAs(self));
+    }
+
+    /** Returns the labels for lack of which no member can become master of the group. Empty if labels are not the obstacle. */
+    public Set<String> labelsMissingForGroup(String group) {
+        Set<String> missing = new TreeSet<>();
+        members.forEach(node -> missing.addAll(node.missingLabels().ofGroup(group)));
+        return members.stream()
+                        .anyMatch(
+                                node -> node.mayBecomeMaster() && node.labels().containsAll(missing))
+                ? Set.of()
+                : missing;
     }
 
     /** Returns whether another process is a member under this node's id. */

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the version of the application, or null; decides which node's schedule settings apply
  * @param links the directions in which the node uses links
  * @param labels the labels from {@code ha.node.labels}
+ * @param missingLabels the labels that the node lacks for its tasks and groups
  * @param limits the limits that the node declares for its stored tasks
  */
 public record Node(
@@ -47,11 +48,13 @@ public record Node(
         @Nullable String version,
         NodeLinks links,
         Set<String> labels,
+        MissingLabels missingLabels,
         List<TaskLimit> limits) {
 
     public Node {
         // A stored record may lack these fields.
         links = Objects.requireNonNullElse(links, NodeLinks.BOTH);
+        missingLabels = Objects.requireNonNullElse(missingLabels, MissingLabels.NONE);
         limits = limits == null ? List.of() : List.copyOf(limits);
         // Sorted, so that equal nodes serialize to equal bytes.
         labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
@@ -83,6 +86,7 @@ public record Node(
                 null,
                 NodeLinks.BOTH,
                 Set.of(),
+                MissingLabels.NONE,
                 List.of());
     }
 
@@ -128,27 +132,31 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
-        return copy(newState, tasks, version, links, labels, limits);
+        return copy(newState, tasks, version, links, labels, missingLabels, limits);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return copy(state, newTasks, version, links, labels, limits);
+        return copy(state, newTasks, version, links, labels, missingLabels, limits);
     }
 
     public Node withVersion(@Nullable String newVersion) {
-        return copy(state, tasks, newVersion, links, labels, limits);
+        return copy(state, tasks, newVersion, links, labels, missingLabels, limits);
     }
 
     public Node withLinks(NodeLinks newLinks) {
-        return copy(state, tasks, version, newLinks, labels, limits);
+        return copy(state, tasks, version, newLinks, labels, missingLabels, limits);
     }
 
     public Node withLabels(Set<String> newLabels) {
-        return copy(state, tasks, version, links, newLabels, limits);
+        return copy(state, tasks, version, links, newLabels, missingLabels, limits);
+    }
+
+    public Node withMissingLabels(MissingLabels newMissingLabels) {
+        return copy(state, tasks, version, links, labels, newMissingLabels, limits);
     }
 
     public Node withLimits(List<TaskLimit> newLimits) {
-        return copy(state, tasks, version, links, labels, newLimits);
+        return copy(state, tasks, version, links, labels, missingLabels, newLimits);
     }
 
     private Node copy(
@@ -157,6 +165,7 @@ public record Node(
             @Nullable String newVersion,
             NodeLinks newLinks,
             Set<String> newLabels,
+            MissingLabels newMissingLabels,
             List<TaskLimit> newLimits) {
         return new Node(
                 id,
@@ -172,6 +181,7 @@ public record Node(
                 newVersion,
                 newLinks,
                 newLabels,
+                newMissingLabels,
                 newLimits);
     }
 

@@ -2,12 +2,15 @@ package org.hatask.internal.coordination;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.CommandHandler.Command;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
@@ -112,11 +115,18 @@ record CommandRules(boolean operatorChoosesMaster) {
             return Optional.of("Node " + command.node()
                     + " is master and no other node could be: start one, or resume one that is drained.");
         }
-        boolean isLastExecutor = view.members().stream()
-                .noneMatch(node -> node.canReceiveTasks() && !node.id().equals(command.node()));
-        return isLastExecutor
-                ? Optional.of("No node would be left to execute tasks: start or resume another node first.")
-                : Optional.empty();
+        List<Node> others = view.members().stream()
+                .filter(node -> node.canReceiveTasks() && !node.id().equals(command.node()))
+                .toList();
+        if (others.isEmpty()) {
+            return Optional.of("No node would be left to execute tasks: start or resume another node first.");
+        }
+        return view.member(command.node())
+                .filter(node -> node.acceptsTasks()
+                        && (MissingLabels.isIrreplaceable(node, others, MissingLabels::tasks)
+                                || MissingLabels.isIrreplaceable(node, others, MissingLabels::groups)))
+                .map(node -> "No node would be left for work that requires labels of node " + node.id()
+                        + ": start or resume another node with " + Labels.describe(node.labels()) + " first.");
     }
 
     private static boolean isOnlyPossibleMaster(String nodeId, ClusterView view) {

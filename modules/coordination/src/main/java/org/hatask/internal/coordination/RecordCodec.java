@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
@@ -132,6 +133,8 @@ public final class RecordCodec {
                         && isValidAddress(node.uri())
                         && node.state() != null
                         && node.weight() >= 1
+                        && Labels.areValid(node.labels())
+                        && node.missingLabels().hasValidLabels()
                         && isValidInstant(node.startedAt()));
     }
 

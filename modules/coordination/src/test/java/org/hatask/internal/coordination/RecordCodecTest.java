@@ -9,8 +9,12 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.junit.jupiter.api.Test;
@@ -65,6 +69,25 @@ class RecordCodecTest {
                 .contains("has another signature");
         assertThat(RecordCodec.readNode(json).orElseThrow().findIncompatibility("desk.value", "(int)double"))
                 .contains("has no such task");
+    }
+
+    @Test
+    void aMemberRecordHasOnlyValidLabels() {
+        Node node = node().withLabels(Set.of("eu"))
+                .withMissingLabels(new MissingLabels(Map.of("render", Set.of("gpu")), Map.of("feeds", Set.of("vpn"))));
+        assertThat(RecordCodec.readNode(RecordCodec.write(node))).contains(node);
+
+        Set<String> many = IntStream.range(0, 33).mapToObj(i -> "l" + i).collect(Collectors.toSet());
+        assertThat(RecordCodec.readNode(RecordCodec.write(node.withLabels(many))))
+                .isEmpty();
+        for (String label : List.of("\"eu\"", "\"gpu\"", "\"vpn\"")) {
+            for (String invalid : List.of("null", "\"<b>\"", "{}")) {
+                String json = text(RecordCodec.write(node)).replace(label, invalid);
+                assertThat(RecordCodec.readNode(json.getBytes(StandardCharsets.UTF_8)))
+                        .as(json)
+                        .isEmpty();
+            }
+        }
     }
 
     @Test

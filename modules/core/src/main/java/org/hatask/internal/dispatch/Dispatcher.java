@@ -107,6 +107,8 @@ public final class Dispatcher implements AutoCloseable {
                 lastMemberStopNanos = System.nanoTime();
             }
         });
+        LabelledNodeWatch labelledNodes = new LabelledNodeWatch(electionWait, System::nanoTime);
+        cluster.addListener((before, after) -> labelledNodes.update(after));
         this.environment = new Execution.Environment(
                 cluster::view,
                 chooser,
@@ -115,6 +117,7 @@ public final class Dispatcher implements AutoCloseable {
                 stopped::isDone,
                 electionWait,
                 () -> lastMemberStopNanos,
+                labelledNodes::expectsNode,
                 System::nanoTime,
                 budget,
                 observer);

@@ -13,6 +13,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -88,7 +89,7 @@ final class Execution {
     static final int MAX_RERUNS = 10;
 
     /** How long a node may take to restart after a graceful stop, as a multiple of {@code ha.election.wait}. */
-    private static final int RESTART_WAITS = 4;
+    static final int RESTART_WAITS = 4;
 
     private final TaskDefinition task;
     private final int depth;
@@ -171,6 +172,7 @@ final class Execution {
      * @param stopped whether this node has left the cluster and can no longer send or execute calls
      * @param electionWait how long a call waits for a node that can accept the call
      * @param lastStop when a member was last seen stopping gracefully, on the monotonic clock; null if never
+     * @param expectsLabelledNode whether a node with labels may join soon; see {@link LabelledNodeWatch}
      * @param nanoTime the monotonic clock
      * @param budget limits the number of retries
      * @param observer is notified of calls and attempts
@@ -183,6 +185,7 @@ final class Execution {
             BooleanSupplier stopped,
             Duration electionWait,
             Supplier<@Nullable Long> lastStop,
+            Predicate<ClusterView> expectsLabelledNode,
             LongSupplier nanoTime,
             RetryBudget budget,
             TaskObserver observer) {}
@@ -304,7 +307,7 @@ final class Execution {
      * Returns the nodes that have the role of the task. Draining nodes are a last resort if no other node has the task.
      */
     private List<Node> candidates(ClusterView view) {
-        List<Node> regularNodes = allowed(view, RoleRouter.candidates(view, task.role(), partition(view)));
+        List<Node> regularNodes = allowed(view, RoleRouter.candidates(view, task, partition(view)));
         if (task.role() == Role.MASTER
                 || !RoleRouter.compatible(regularNodes, task).isEmpty()) {
             return regularNodes;
@@ -441,6 +444,12 @@ final class Execution {
                 return failUndispatched(
                         noNodeError("Task " + task + " (" + taskId + ") was not executed. " + missingLinks.get()));
             }
+            if (!untilInterrupted
+                    && !environment.expectsLabelledNode().test(view)
+                    && !RoleRouter.missingLabels(view, task).isEmpty()) {
+                return failUndispatched(noNodeError("Task " + task + " (" + taskId + ") was not executed. "
+                        + RoleRouter.describeNoCandidate(view, task, partition(view))));
+            }
             allNodesOnlyBusy = false;
         }
         // If the nodes are only busy, a top-level call waits until its deadline.
@@ -469,7 +478,7 @@ final class Execution {
         String refusal = noCandidate ? null : lastObstacle;
         Step.Obstacle obstacle = new Step.Obstacle(
                 searchingSince,
-                () -> refusal != null ? refusal : RoleRouter.describeNoCandidate(view, task.role(), partition(view)));
+                () -> refusal != null ? refusal : RoleRouter.describeNoCandidate(view, task, partition(view)));
         return new Step.Wait(view.changed(), Durations.min(pause, Duration.ofNanos(until - now)), obstacle);
     }
 
@@ -509,7 +518,7 @@ final class Execution {
     private HaException notAcceptedError(ClusterView view, boolean noCandidate, Duration waited) {
 
         String reason = noCandidate
-                ? RoleRouter.describeNoCandidate(view, task.role(), partition(view))
+                ? RoleRouter.describeNoCandidate(view, task, partition(view))
                 : "no node accepted the call. Last reason: " + lastObstacle + ".";
         String why = "Task " + task + " (" + taskId + ") was not executed: " + reason + " Waited "
                 + Durations.format(waited) + ".";

@@ -17,6 +17,7 @@ import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.DefaultReturnValue;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.execute.AdviceChain;
 import org.hatask.internal.execute.CallerContext;
@@ -188,16 +189,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine services)
             throws Throwable {
-        // With SKIP or REJECT the call is never sent to another node, so this node must have the role.
-        if (task.offRole() != OffRole.FORWARD && !hasRole(task, arguments(task, invocation), services)) {
+        // With SKIP or REJECT the call is never sent to another node, so this node must have the role and the labels.
+        String lacking = task.offRole() == OffRole.FORWARD ? null : unmetRequirement(task, invocation, services);
+        if (lacking != null) {
             services.checks().forEach(check -> check.afterCall(task, false, null));
             if (task.offRole() == OffRole.SKIP) {
                 return defaultResult(task);
             }
             throw new TaskRejectedException(
-                    "Task " + task + " was not executed: it requires the role " + task.role()
+                    "Task " + task + " was not executed: it requires " + lacking
                             + " and has offRole = REJECT, but node "
-                            + services.cluster().view().self().id() + " does not have that role.",
+                            + services.cluster().view().self().id() + " does not have " + lacking + ".",
                     task.name(),
                     null);
         }
@@ -276,6 +278,17 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
         // The target of a repository proxy may be a class that does not implement the repository's interface.
         return task != null ? task : tasks.get(invocation.getMethod());
+    }
+
+    /** Describes the labels or the role that this node lacks for the call. Returns null if this node may execute the call. */
+    private static @Nullable String unmetRequirement(
+            TaskDefinition task, MethodInvocation invocation, Engine services) {
+        Set<String> missing =
+                Labels.missing(task.requires(), services.cluster().view().self());
+        if (!missing.isEmpty()) {
+            return Labels.describe(missing);
+        }
+        return hasRole(task, arguments(task, invocation), services) ? null : "the role " + task.role();
     }
 
     private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Engine services) {

@@ -3,11 +3,13 @@ package org.hatask.internal.dispatch;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
@@ -62,7 +64,7 @@ public final class MissingLinks {
                     .map(Assignment.PartitionState::master)
                     .anyMatch(master -> master != null && uncallable.stream().anyMatch(master::is));
         }
-        List<Node> candidates = RoleRouter.candidates(view, task.role(), Partition.CLUSTER);
+        List<Node> candidates = RoleRouter.candidates(view, task, Partition.CLUSTER);
         return !candidates.isEmpty() && candidates.stream().noneMatch(view.self()::canCall);
     }
 
@@ -75,19 +77,22 @@ public final class MissingLinks {
     static Optional<String> reasonNotToWait(
             ClusterView view, TaskDefinition task, Partition partition, boolean elected) {
         Node self = view.self();
-        List<Node> candidates = RoleRouter.candidates(view, task.role(), partition);
+        List<Node> candidates = RoleRouter.candidates(view, task, partition);
         if (candidates.isEmpty()
                 || task.offRole() != OffRole.FORWARD
                 || mayGetNodeSoon(view, task, partition, elected)) {
             return Optional.empty();
         }
+        Set<String> missingLabels = task.labelsMissingOn(self);
         String ownState = !self.acceptsTasks()
                 ? "has ha.node.accepts-tasks=false"
-                : !RoleRouter.hasRole(view, self, task.role(), partition)
-                        ? task.role() == Role.WORKER
-                                ? "is the master, not a worker"
-                                : "is not the master of " + partition
-                        : "is " + self.state();
+                : !missingLabels.isEmpty()
+                        ? "lacks " + Labels.describe(missingLabels)
+                        : !RoleRouter.hasRole(view, self, task.role(), partition)
+                                ? task.role() == Role.WORKER
+                                        ? "is the master, not a worker"
+                                        : "is not the master of " + partition
+                                : "is " + self.state();
         return Optional.of("Node " + self.id() + " " + ownState + ", and cannot send the call to another node: "
                 + describe(self, candidates) + ". " + remedy(self, isPartitioned(view, task.group())) + ".");
     }
@@ -140,16 +145,19 @@ public final class MissingLinks {
 
     /**
      * Returns whether this node fires a {@code @Scheduled} task that has no stored schedule. Normally the master fires
-     * the task and sends the call. If the master cannot call any node that has the task's role, the first such node
-     * fires the task itself.
+     * the task and sends the call. If the master cannot call any node that has the task's role and labels, or if
+     * {@code offRole} forbids that call, the first such node fires the task itself.
      *
      * @param holdsMastership whether this node holds the lease of the cluster's master
      */
     static boolean firesSchedule(ClusterView view, TaskDefinition task, boolean holdsMastership) {
         Node master = view.masterNode().orElse(null);
-        List<Node> candidates = RoleRouter.compatible(
-                RoleRouter.candidates(view, task.role(), view.partition(task.group(), null)), task);
-        if (master == null || candidates.isEmpty() || candidates.stream().anyMatch(master::canCall)) {
+        List<Node> candidates =
+                RoleRouter.compatible(RoleRouter.candidates(view, task, view.partition(task.group(), null)), task);
+        boolean forwards = task.offRole() == OffRole.FORWARD;
+        if (master == null
+                || candidates.isEmpty()
+                || candidates.stream().anyMatch(forwards ? master::canCall : master::isSameProcessAs)) {
             return holdsMastership;
         }
         return candidates.get(0).isSameProcessAs(view.self());

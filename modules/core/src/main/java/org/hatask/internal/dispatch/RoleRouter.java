@@ -2,11 +2,13 @@ package org.hatask.internal.dispatch;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
@@ -28,6 +30,25 @@ public final class RoleRouter {
         return filter(view.members(), node -> acceptsCalls(node, role) && hasRole(view, node, role, partition));
     }
 
+    /** Returns the candidates for the task's role that have its labels. */
+    static List<Node> candidates(ClusterView view, TaskDefinition task, Partition partition) {
+        return filter(candidates(view, task.role(), partition), node -> task.labelsMissingOn(node)
+                .isEmpty());
+    }
+
+    /** Returns the labels for lack of which no member can execute the task. Empty if labels are not the obstacle. */
+    public static Set<String> missingLabels(ClusterView view, TaskDefinition task) {
+        if (task.role() == Role.MASTER) {
+            return view.labelsMissingForGroup(task.group());
+        }
+        List<Set<String>> missing = compatible(candidates(view, task.role(), Partition.CLUSTER), task).stream()
+                .map(task::labelsMissingOn)
+                .toList();
+        return missing.stream().anyMatch(Set::isEmpty)
+                ? Set.of()
+                : missing.stream().flatMap(Set::stream).collect(Collectors.toSet());
+    }
+
     /** A draining master serves {@code MASTER} calls until it has handed over. */
     private static boolean acceptsCalls(Node node, Role role) {
         return role == Role.MASTER ? node.acceptsTasks() : node.canReceiveTasks();
@@ -43,17 +64,20 @@ public final class RoleRouter {
         List<Node> draining = compatible(view.members(), task).stream()
                 .filter(node -> node.state() == NodeState.DRAINING || nested && node.state() == NodeState.DRAINED)
                 .filter(node -> node.acceptsTasks() && hasRole(view, node, task.role(), Partition.CLUSTER))
-                .filter(view.self()::canCall)
+                .filter(node ->
+                        view.self().canCall(node) && task.labelsMissingOn(node).isEmpty())
                 .toList();
         // A stopping node that has no other choice executes its own calls, even after it has left the cluster.
         Node self = view.self();
-        boolean stopping = self.state() == NodeState.DRAINING && self.acceptsTasks();
+        boolean stopping = self.state() == NodeState.DRAINING
+                && self.acceptsTasks()
+                && task.labelsMissingOn(self).isEmpty();
         return draining.isEmpty() && stopping ? List.of(self) : draining;
     }
 
     /** Returns whether a node other than this one is up and can execute the task. Ignores the partitions of keys. */
     public static boolean anotherNodeCanExecute(ClusterView view, TaskDefinition task) {
-        return compatible(candidates(view, task.role(), view.partition(task.group(), null)), task).stream()
+        return compatible(candidates(view, task, view.partition(task.group(), null)), task).stream()
                 .anyMatch(node -> !node.isSameProcessAs(view.self()));
     }
 
@@ -77,6 +101,12 @@ public final class RoleRouter {
         }
         if (!acceptsCalls(node, task.role())) {
             return "the node's state is " + node.state();
+        }
+        Set<String> missingLabels = task.group().isEmpty()
+                ? task.labelsMissingOn(node)
+                : node.missingLabels().ofGroup(task.group());
+        if (!missingLabels.isEmpty()) {
+            return "the node lacks " + Labels.describe(missingLabels);
         }
         String wrongRole =
                 switch (task.role()) {
@@ -130,12 +160,22 @@ public final class RoleRouter {
     }
 
     /** Describes in full sentences why there is no candidate, with a remedy if there is one. */
-    static String describeNoCandidate(ClusterView view, Role role, Partition partition) {
+    static String describeNoCandidate(ClusterView view, TaskDefinition task, Partition partition) {
+        Role role = task.role();
         if (view.members().isEmpty()) {
             return "This node has not joined the cluster. See the log and /actuator/health for the state of the"
                     + " coordination store.";
         }
-        List<Node> candidates = candidates(view, role, partition);
+        Set<String> missingLabels = missingLabels(view, task);
+        if (!missingLabels.isEmpty()) {
+            return switch (role) {
+                        case MASTER -> "No node that may become master of group " + task.group();
+                        case WORKER -> "No available node other than the master";
+                        default -> "No available node";
+                    }
+                    + " has " + Labels.describe(missingLabels) + ". Start or resume such a node; see ha.node.labels.";
+        }
+        List<Node> candidates = candidates(view, task, partition);
         if (!candidates.isEmpty() && candidates.stream().noneMatch(view.self()::canCall)) {
             return "The call cannot be sent: " + MissingLinks.describe(view.self(), candidates) + ". "
                     + MissingLinks.remedy(view.self(), MissingLinks.isPartitioned(view, partition.group())) + ".";

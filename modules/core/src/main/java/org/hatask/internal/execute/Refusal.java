@@ -10,7 +10,7 @@ public enum Refusal {
     NOT_MASTER,
     /** The node is the master, but not in the epoch (the numbered term of a master) that the caller expected. */
     STALE_EPOCH,
-    /** The node executes no tasks: {@code ha.node.accepts-tasks=false}, or the node is excluded from the cluster. */
+    /** The node has {@code ha.node.accepts-tasks=false}, lacks a label that the task requires, or is excluded from the cluster. */
     NOT_ACCEPTING,
     /** The node has no task with this name and signature. */
     UNKNOWN_TASK,

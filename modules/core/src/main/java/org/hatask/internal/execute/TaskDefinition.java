@@ -174,6 +174,11 @@ public record TaskDefinition(
         return best;
     }
 
+    /** Returns the labels that a member lacks for this task, by the requirements of that member's application version. */
+    public Set<String> labelsMissingOn(Node node) {
+        return node.missingLabels().ofTask(nameOn(node));
+    }
+
     private static long nodesWith(String taskName, List<Node> nodes) {
         return nodes.stream()
                 .filter(node -> node.tasks() != null && node.tasks().containsKey(taskName))

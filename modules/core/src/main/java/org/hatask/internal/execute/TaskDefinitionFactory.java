@@ -27,6 +27,7 @@ import org.hatask.OffRole;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.Timing;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
@@ -249,7 +250,7 @@ public final class TaskDefinitionFactory {
                     method,
                     role,
                     group,
-                    Set.of(),
+                    requires(),
                     flow.read(annotation, override, BalanceSettings.keyParameter(where, method), placeholders),
                     retry,
                     or(override.onNodeLoss(), annotation.onNodeLoss()),
@@ -387,6 +388,13 @@ public final class TaskDefinitionFactory {
                         "has an invalid schedule: '" + declared + "' is not a duration.",
                         "Use a value such as 500ms, 30s or 10m.");
             }
+        }
+
+        private Set<String> requires() {
+            List<String> declared = or(override.requires(), List.of(annotation.requires()));
+            Set<String> labels = Labels.parse(declared.stream().map(placeholders));
+            check("requires", labels, Labels.areValid(labels), Labels.SYNTAX);
+            return labels;
         }
 
         private List<String> formerNames() {

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.Role;
 import org.hatask.TaskContext;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
@@ -418,6 +419,11 @@ public final class TaskExecutor implements AutoCloseable {
         Node node = self.get();
         if (!node.acceptsTasks()) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
+        }
+        Set<String> missingLabels = Labels.missing(attempt.task().requires(), node);
+        if (!missingLabels.isEmpty()) {
+            return new Outcome.Refused(
+                    Refusal.NOT_ACCEPTING, "node " + node.id() + " lacks " + Labels.describe(missingLabels));
         }
         if (mastership.isRejected()) {
             return new Outcome.Refused(

@@ -18,6 +18,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.execute.Attempt;
@@ -442,12 +443,14 @@ public final class NodeHealth implements NodeHealthGate {
         return attribution.isNodeResponsible(task, nodeId);
     }
 
-    /** Returns whether another node can take over the work of this node. */
+    /** Returns whether other nodes can take over the work of this node, including the tasks that require labels. */
     public boolean hasHealthyOthers() {
         ClusterView now = view.get();
-        return now.members().stream()
+        Set<Status> unhealthy = Set.of(Status.UNREACHABLE, Status.SUSPECT, Status.SICK);
+        List<Node> others = now.members().stream()
                 .filter(node -> !node.isSameProcessAs(now.self()) && node.canReceiveTasks())
-                .map(node -> condition(node).status())
-                .anyMatch(status -> status != Status.UNREACHABLE && status != Status.SUSPECT && status != Status.SICK);
+                .filter(node -> !unhealthy.contains(condition(node).status()))
+                .toList();
+        return !others.isEmpty() && !MissingLabels.isIrreplaceable(now.self(), others, MissingLabels::tasks);
     }
 }

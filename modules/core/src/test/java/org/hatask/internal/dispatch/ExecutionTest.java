@@ -135,6 +135,7 @@ class ExecutionTest {
                         () -> stopped,
                         ELECTION_WAIT,
                         () -> lastStop,
+                        any -> false,
                         () -> nanos,
                         budget,
                         recorder));

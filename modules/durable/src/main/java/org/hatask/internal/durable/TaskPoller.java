@@ -192,6 +192,7 @@ final class TaskPoller {
         return view.members().stream()
                 .filter(node -> !node.isSameProcessAs(self)
                         && node.canReceiveTasks()
+                        && task.labelsMissingOn(node).isEmpty()
                         && RoleRouter.hasRole(view, node, task.role(), AttemptRunner.partition(task))
                         && node.findIncompatibility(task.nameOn(node), task.signature())
                                 .isEmpty())

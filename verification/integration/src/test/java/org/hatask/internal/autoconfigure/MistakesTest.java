@@ -49,6 +49,7 @@ class MistakesTest {
             Map.entry("ha.node.host", "a b"),
             Map.entry("ha.node.id", "a/b"),
             Map.entry("ha.node.scheme", "ftp"),
+            Map.entry("ha.node.labels", "gpu=yes"),
             Map.entry("ha.security.accepted-keys", "secret"),
             Map.entry("ha.security.key", "secret"),
             Map.entry("ha.standby", "hot"),

@@ -41,7 +41,7 @@ export function nodes({ report, now, commands, consoles }) {
     h('th', { scope: 'row' },
       node.id === report.node.id || !consoles || node.links !== 'BOTH' ? node.id : h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id),
       node.id === report.node.id && h('span', { class: 'tag' }, 'this node'),
-      h('small', null, [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`, node.links !== 'BOTH' && 'accepts no links'].filter(Boolean).join(' · '))),
+      h('small', null, [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`, node.labels?.length && `labels ${node.labels.join(', ')}`, node.links !== 'BOTH' && 'accepts no links'].filter(Boolean).join(' · '))),
     cell('Role', h('span', { class: `role ${node.role.toLowerCase()}` }, node.role), !node.acceptsTasks && h('small', null, 'only calls'), ledGroups(node.leads)),
     cell('State', ...condition(node)),
     cell('Up for', duration(now - Date.parse(node.since))),

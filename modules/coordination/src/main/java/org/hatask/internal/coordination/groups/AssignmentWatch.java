@@ -112,7 +112,7 @@ final class AssignmentWatch {
             }
             Node node = members.get(leader.incarnation());
             // A registered node that is not a member at the moment keeps its partitions, but receives no more.
-            candidates.add(new GroupCandidate(
+            GroupCandidate candidate = new GroupCandidate(
                     leader,
                     node == null ? 1 : node.weight(),
                     node != null && node.mayBecomeMaster(),
@@ -122,7 +122,11 @@ final class AssignmentWatch {
                     GroupRecordCodec.readGroups(entry.value()),
                     assignment.drained().keySet().stream()
                             .filter(group -> assignment.isDrained(group, leader.nodeId()))
-                            .collect(Collectors.toSet())));
+                            .collect(Collectors.toSet()));
+            candidates.add(
+                    node == null
+                            ? candidate
+                            : candidate.drainedFor(node.missingLabels().groups().keySet()));
         }
         return preferNodesWithLinks(candidates, members);
     }

@@ -14,7 +14,8 @@ import org.hatask.internal.cluster.Assignment.Leader;
  * @param leaving whether the node must hand over all partitions
  * @param isClusterMaster whether the node is master of the cluster, which counts as the load of one group
  * @param groups the groups that the node declares, with their partition counts
- * @param drainedGroups the groups for which an operator has drained the node, or that the node leaves to nodes with links
+ * @param drainedGroups the groups for which an operator has drained the node, for which the node lacks a label, or that the node leaves
+ *     to nodes with links
  */
 record GroupCandidate(
         Leader leader,

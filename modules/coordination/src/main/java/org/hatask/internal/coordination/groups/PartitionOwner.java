@@ -6,6 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.MissingLabels;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
@@ -105,7 +108,15 @@ final class PartitionOwner {
                 && assignments.areCandidatesLoaded()
                 && cluster.view().isJoined()
                 && cluster.view().self().mayBecomeMaster()
-                && !(lease.isNewNode() && assignments.hasCandidates());
+                && !(lease.isNewNode() && assignments.hasCandidates() && !isOnlyNodeWithLabels());
+    }
+
+    private boolean isOnlyNodeWithLabels() {
+        ClusterView view = cluster.view();
+        List<Node> others = view.members().stream()
+                .filter(node -> node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
+                .toList();
+        return MissingLabels.isIrreplaceable(view.self(), others, MissingLabels::groups);
     }
 
     /** Renews the lease, on condition that this node is still registered. */

@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.GroupCommandHandler;
+import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
@@ -158,8 +159,16 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
     private Assignment promote(Assignment current, Partition partition, String node, String description) {
         Assignment next = groups.assignments.allocator(current).move(partition, node, description);
         if (next == null) {
+            Set<String> missing = groups.state
+                    .view()
+                    .member(node)
+                    .map(member -> member.missingLabels().ofGroup(partition.group()))
+                    .orElse(Set.of());
             throw new CommandRefusedException("Node " + node + " cannot be master of " + partition
-                    + ": the node is not a member, is drained, is stopping, or does not declare the group.");
+                    + (missing.isEmpty()
+                            ? ": the node is not a member, is drained, is stopping, or does not declare the group."
+                            : ": the node lacks " + Labels.describe(missing)
+                                    + ". Choose another node, or change ha.node.labels."));
         }
         return next;
     }
@@ -172,8 +181,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         }
         Assignment next = groups.assignments.allocator(current).move(partition, null, description);
         if (next == null) {
-            throw new CommandRefusedException(
-                    "No other node could be master of " + partition + ". Start or resume one first.");
+            throw new CommandRefusedException("No other node could be master of " + partition
+                    + ". Start or resume one first, with all labels that the group requires.");
         }
         return next;
     }
@@ -188,8 +197,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
             throw new CommandRefusedException("There is no member " + action.node() + " now.");
         }
         if (drains && !groups.assignments.allocator(current).canAnotherNodeBecomeMaster(group, action.node())) {
-            throw new CommandRefusedException(
-                    "No other node could be master of group " + group + ": start or resume one first.");
+            throw new CommandRefusedException("No other node could be master of group " + group
+                    + ": start or resume one first, with all labels that the group requires.");
         }
         Map<String, Set<String>> next = new HashMap<>(current.drained());
         Set<String> nodes = new TreeSet<>(next.getOrDefault(group, Set.of()));
