@@ -96,6 +96,11 @@ final class SampleRecords {
                         TaskState.PARKED, now, new TaskFailure(TaskFailure.Kind.UNRUNNABLE, message, null)));
     }
 
+    static TaskRecord failedForGood(TaskRecord task, Instant now) {
+        return edit(task, draft -> draft.finishAttempt(now, End.FAILED, "no")
+                .release(TaskState.FAILED, now, new TaskFailure(TaskFailure.Kind.THREW, "no", null)));
+    }
+
     static TaskRecord dismissed(TaskRecord task) {
         return edit(task, draft -> draft.failedAt = null);
     }

@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Objects;
+import org.hatask.spi.TaskFlow;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the short form of a task key. Indexes use only this form, because a key may be long or confidential. */
@@ -13,11 +15,13 @@ public final class KeyHash {
 
     private KeyHash() {}
 
-    /** Returns the first 128 bits of the key's SHA-256 as 32 hexadecimal digits; null for no key. */
-    public static @Nullable String of(@Nullable String key) {
-        if (key == null) {
-            return null;
-        }
+    /** Returns the hash of the task's key; null for no key. Ordered tasks without a key share the empty key. */
+    public static @Nullable String of(TaskFlow flow) {
+        return Lane.hasKey(flow) ? of(Objects.requireNonNullElse(flow.key(), "")) : null;
+    }
+
+    /** Returns the first 128 bits of the text's SHA-256 as 32 hexadecimal digits. */
+    static String of(String key) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(digest, 0, BYTES);

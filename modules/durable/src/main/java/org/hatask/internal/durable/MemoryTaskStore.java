@@ -4,7 +4,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +33,9 @@ public final class MemoryTaskStore implements TaskStore {
     private final PayloadLimit limit;
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final TaskIndex index = new TaskIndex();
+    private final MemoryLanes lanes = new MemoryLanes();
+    private final ClaimDispatcher claims = new ClaimDispatcher(
+            request -> lanes.dueQueues(request, this.pausedNames, now()), this::claimPlain, this::claimControlled);
     private final Map<String, String> idByIdempotencyKey = new HashMap<>();
     private final Map<String, Instant> leaseEndsByWorker = new HashMap<>();
     private final Set<String> pausedNames = new TreeSet<>();
@@ -86,6 +88,7 @@ public final class MemoryTaskStore implements TaskStore {
         TaskRecord stored = task.withVersion(1);
         tasks.put(task.id(), stored);
         index.add(stored);
+        lanes.add(stored, now());
         return stored;
     }
 
@@ -122,6 +125,8 @@ public final class MemoryTaskStore implements TaskStore {
         tasks.put(next.id(), next);
         index.remove(stored);
         index.add(next);
+        lanes.remove(stored, now());
+        lanes.add(next, now());
         return true;
     }
 
@@ -177,18 +182,27 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public synchronized List<TaskRecord> claim(ClaimRequest request) {
-        if (!leaseEndsByWorker.containsKey(request.holder().worker())) {
-            return List.of();
-        }
-        Instant now = now();
+        return leaseEndsByWorker.containsKey(request.holder().worker()) ? claims.claim(request) : List.of();
+    }
 
-        List<TaskRecord> claimed = new ArrayList<>();
-        for (TaskRecord task : index.claimable(request, pausedNames, now)) {
-            TaskRecord changed = request.claim(task, now);
-            replace(changed);
-            claimed.add(changed.withVersion(changed.version() + 1));
-        }
-        return claimed;
+    private List<TaskRecord> claimPlain(ClaimRequest request) {
+        Instant now = now();
+        return index.claimable(request, pausedNames, now).stream()
+                .map(task -> claim(request, task, now))
+                .toList();
+    }
+
+    private List<TaskRecord> claimControlled(ClaimRequest request, Map<TaskQueue, Instant> queues) {
+        Instant now = now();
+        LaneStorage<RuntimeException> storage = lanes.storage(
+                request, now, index.held(), id -> claim(request, Objects.requireNonNull(tasks.get(id)), now));
+        return new ControlledClaim<>(storage, request, queues, now).run();
+    }
+
+    private TaskRecord claim(ClaimRequest request, TaskRecord task, Instant now) {
+        TaskRecord changed = request.claim(task, now);
+        replace(changed);
+        return changed.withVersion(changed.version() + 1);
     }
 
     @Override
@@ -269,6 +283,7 @@ public final class MemoryTaskStore implements TaskStore {
                 idByIdempotencyKey.remove(keyOf(task.task(), task.key()));
             }
         }
+        lanes.prune(prunedTasks, now());
         return prunedTasks.size();
     }
 

@@ -36,7 +36,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("submitted_at", task -> millis(task.submittedAt())),
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
-            text("key_hash", task -> KeyHash.of(task.flow().key())),
+            text("key_hash", task -> KeyHash.of(task.flow())),
             text(KeyText.COLUMN, task -> KeyText.write(task.flow().key())),
             new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
             text("predecessor", task -> task.flow().predecessor()),

@@ -1,0 +1,17 @@
+package org.hatask.internal.durable;
+
+import org.hatask.spi.TaskRecord;
+
+/** Identifies the waiting tasks of one name, signature and priority: either those with a key, or those without. */
+public record TaskQueue(String task, String signature, int priority, boolean keyed) {
+
+    public static TaskQueue of(TaskRecord task) {
+        return new TaskQueue(task.task(), task.signature(), task.flow().priority(), Lane.hasKey(task.flow()));
+    }
+
+    /** Returns 16 hexadecimal digits that stand for the queue. */
+    public String id() {
+        return KeyHash.of(task + "\n" + signature + "\n" + priority + "\n" + keyed)
+                .substring(0, 16);
+    }
+}
