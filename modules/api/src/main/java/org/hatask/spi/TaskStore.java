@@ -123,7 +123,7 @@ public interface TaskStore extends AutoCloseable {
     List<TaskRecord> outdated(int atMost);
 
     /**
-     * Claims tasks for a worker, earliest due time first. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
+     * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
      * and the request {@linkplain ClaimRequest#matches matches} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
      * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
      *

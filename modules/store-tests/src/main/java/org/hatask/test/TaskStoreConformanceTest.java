@@ -863,6 +863,82 @@ public abstract class TaskStoreConformanceTest {
         eventually(() -> assertThat(store.now()).isAfter(start));
     }
 
+    // Priority
+
+    @Test
+    void priorityOrdersTheClaimAcrossNamesAndIgnoresTasksThatAreNotDue() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> expected = List.of(
+                submitDue("bill", 1000, 1, null),
+                submitDue("mail", 1, 4, "key"),
+                submitDue("bill", 1, 3, null),
+                submitDue("mail", 1, 2, null),
+                submitDue("mail", 0, 5, null),
+                submitDue("mail", -1, 6, "key"),
+                submitDue("mail", -1000, 7, null));
+        submitDue("mail", 2, -60, null);
+        submitDue("mail", 1, -60, null);
+        assertThat(store.dueCounts()).isEqualTo(Map.of("mail", 5L, "bill", 2L));
+        assertThat(store.waiting())
+                .containsExactlyInAnyOrder(
+                        new WaitingTasks("mail", SIGNATURE, 7), new WaitingTasks("bill", SIGNATURE, 2));
+
+        assertThat(claimIds(request("w.1", ALL, 2))).isEqualTo(expected.subList(0, 2));
+        assertThat(claimIds(request("w.1", ALL, 1))).isEqualTo(expected.subList(2, 3));
+        assertThat(claimIds(request("w.1", ALL, 9))).isEqualTo(expected.subList(3, 7));
+    }
+
+    @Test
+    void priorityGivesWayToOverdueTasksOldestFirst() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> expected = List.of(
+                submitDue("mail", -5, 30, null),
+                submitDue("bill", 5, 29, null),
+                submitDue("mail", 0, 28, null),
+                submitDue("bill", 5, 1, null),
+                submitDue("mail", 0, 2, null),
+                submitDue("mail", -5, 3, null));
+        ClaimRequest two = new ClaimRequest(
+                new Lease("w.1", "n1"),
+                ALL,
+                Duration.ZERO,
+                2,
+                false,
+                List.of(),
+                store.now().minusSeconds(600));
+
+        for (int from = 0; from < expected.size(); from += 2) {
+            assertThat(claimIds(two)).isEqualTo(expected.subList(from, from + 2));
+        }
+    }
+
+    @Test
+    void priorityHoldsWhenTheFirstTaskOfAHighPriorityCannotBeClaimed() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        submit(task("mail")
+                .at(store.now().minusSeconds(600))
+                .timeToLive(Duration.ofSeconds(1))
+                .build(store)
+                .withFlow(new TaskFlow(null, 1, false, null)));
+        submitDue("mail", 0, 2, null);
+        String high = submitDue("mail", 1, 1, null);
+
+        assertThat(claimIds(request("w.1", ALL, 1))).containsExactly(high);
+    }
+
+    private String submitDue(String name, int priority, int minutesAgo, @Nullable String key) {
+        TaskRecord task =
+                task(name).at(store.now().minusSeconds(60L * minutesAgo)).build(store);
+        return submit(task.withFlow(new TaskFlow(key, priority, false, null))).id();
+    }
+
+    private List<String> claimIds(ClaimRequest request) {
+        return store.claim(request).stream().map(TaskRecord::id).toList();
+    }
+
     // Fixtures
 
     TaskRecord submit(TaskRecord task) {

@@ -187,7 +187,7 @@ public final class MemoryTaskStore implements TaskStore {
 
     private List<TaskRecord> claimPlain(ClaimRequest request) {
         Instant now = now();
-        return index.claimable(request, pausedNames, now).stream()
+        return index.claimable(request, pausedNames, this::waitsForPredecessor, now).stream()
                 .map(task -> claim(request, task, now))
                 .toList();
     }
@@ -203,6 +203,11 @@ public final class MemoryTaskStore implements TaskStore {
         TaskRecord changed = request.claim(task, now);
         replace(changed);
         return changed.withVersion(changed.version() + 1);
+    }
+
+    private boolean waitsForPredecessor(TaskRecord task) {
+        TaskRecord predecessor = tasks.get(task.flow().predecessor());
+        return predecessor != null && predecessor.state().isHeld();
     }
 
     @Override

@@ -40,13 +40,11 @@ final class TaskIndex {
     private static final Comparator<Position> BY_TIME =
             Comparator.comparing(Position::submittedAt).thenComparing(Position::id);
 
-    private record QueueKey(String task, String signature) {}
-
     private record StateKey(String task, TaskState state, boolean schedules) {}
 
     // The key of every view is a Position: a time and a task id. The name of the view says which time is used.
     // "Held" tasks are those that a node has claimed.
-    private final Map<QueueKey, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
+    private final Map<TaskQueue, NavigableMap<Position, TaskRecord>> waitingByDueTime = new HashMap<>();
     private final Map<StateKey, NavigableMap<Position, TaskRecord>> groupsBySubmission = new HashMap<>();
     private final NavigableMap<Position, TaskRecord> heldByDueTime = new TreeMap<>(BY_TIME);
     private final NavigableMap<Position, TaskRecord> waitingByExpiry = new TreeMap<>(BY_TIME);
@@ -76,7 +74,8 @@ final class TaskIndex {
         if (task.state().isHeld()) {
             update.apply(heldByDueTime, due);
         } else if (task.state().isOpen()) {
-            update.apply(view(waitingByDueTime, new QueueKey(task.task(), task.signature())), due);
+            update.apply(view(waitingByDueTime, TaskQueue.of(task)), due);
+            waitingByDueTime.computeIfPresent(TaskQueue.of(task), (queue, tasks) -> tasks.isEmpty() ? null : tasks);
             if (task.latestStart() != null) {
                 update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
             }
@@ -129,19 +128,26 @@ final class TaskIndex {
                 .toList();
     }
 
-    List<TaskRecord> claimable(ClaimRequest request, Set<String> paused, Instant now) {
-        Predicate<TaskRecord> claimable = task -> task.isDue(now) && request.matches(task, now);
-        NavigableMap<Position, TaskRecord> found = new TreeMap<>(BY_TIME);
-        request.tasks().forEach((name, wanted) -> {
-            NavigableMap<Position, TaskRecord> queue = waitingByDueTime.get(new QueueKey(name, wanted.signature()));
-            if (queue != null && !paused.contains(name)) {
-                NavigableMap<Position, TaskRecord> due = before(queue, now.plusMillis(1));
+    List<TaskRecord> claimable(
+            ClaimRequest request, Set<String> paused, Predicate<TaskRecord> waitsForPredecessor, Instant now) {
+        Predicate<TaskRecord> claimable =
+                task -> task.isDue(now) && request.matches(task, now) && !waitsForPredecessor.test(task);
+        List<TaskRecord> found = new ArrayList<>();
+        waitingByDueTime.forEach((queue, tasks) -> {
+            ClaimRequest.Claimable wanted = request.tasks().get(queue.task());
+            if (wanted != null && wanted.signature().equals(queue.signature()) && !paused.contains(queue.task())) {
+                NavigableMap<Position, TaskRecord> due = before(tasks, now.plusMillis(1));
                 List<TaskRecord> oldestTasks = first(due.values(), claimable, request.atMost());
-                (oldestTasks.isEmpty() ? first(due.descendingMap().values(), claimable, request.atMost()) : oldestTasks)
-                        .forEach(task -> found.put(new Position(task.dueAt(), task.id()), task));
+                found.addAll(
+                        oldestTasks.isEmpty()
+                                ? first(due.descendingMap().values(), claimable, request.atMost())
+                                : oldestTasks);
             }
         });
-        return first(found.values(), task -> true, request.atMost());
+        return found.stream()
+                .sorted(TaskQueue.claimOrder(request))
+                .limit(request.atMost())
+                .toList();
     }
 
     TaskCounts counts(Instant now) {
@@ -171,12 +177,11 @@ final class TaskIndex {
     }
 
     List<WaitingTasks> waiting() {
+        Map<List<String>, Long> counts = new HashMap<>();
+        waitingByDueTime.forEach((queue, tasks) ->
+                counts.merge(List.of(queue.task(), queue.signature()), (long) tasks.size(), Long::sum));
         List<WaitingTasks> waiting = new ArrayList<>();
-        waitingByDueTime.forEach((queue, tasks) -> {
-            if (!tasks.isEmpty()) {
-                waiting.add(new WaitingTasks(queue.task(), queue.signature(), tasks.size()));
-            }
-        });
+        counts.forEach((method, count) -> waiting.add(new WaitingTasks(method.get(0), method.get(1), count)));
         return waiting;
     }
 

@@ -1,5 +1,7 @@
 package org.hatask.internal.durable;
 
+import java.util.Comparator;
+import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.TaskRecord;
 
 /** Identifies the waiting tasks of one name, signature and priority: either those with a key, or those without. */
@@ -13,5 +15,11 @@ public record TaskQueue(String task, String signature, int priority, boolean key
     public String id() {
         return KeyHash.of(task + "\n" + signature + "\n" + priority + "\n" + keyed)
                 .substring(0, 16);
+    }
+
+    /** Returns the {@linkplain ClaimRequest#order order of the request} for records. The id breaks ties. */
+    public static Comparator<TaskRecord> claimOrder(ClaimRequest request) {
+        return request.<TaskRecord>order(task -> task.flow().priority(), TaskRecord::dueAt)
+                .thenComparing(TaskRecord::id);
     }
 }

@@ -37,6 +37,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR,
     node_id          VARCHAR,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
+    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
+        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END),
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END),
     signature_hash   BIGINT GENERATED ALWAYS AS (ORA_HASH(signature)),
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
@@ -48,9 +50,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END)
 );
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_at);
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_level, ready_at);
 -- H2 cannot read an index backwards.
-CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_hash, ready_at DESC);
+CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_hash, ready_level, ready_at DESC);
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);

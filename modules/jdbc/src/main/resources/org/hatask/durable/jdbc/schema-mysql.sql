@@ -39,6 +39,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
+    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
+        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
     signature_hash   BIGINT GENERATED ALWAYS AS (CRC32(signature)) STORED,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
@@ -49,7 +51,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_ready (cluster, task, signature_hash, ready_at),
+    INDEX ha_task_ready (cluster, task, signature_hash, ready_level, ready_at),
     INDEX ha_task_expires (cluster, outdated_at),
     INDEX ha_task_held (cluster, worker),
     INDEX ha_task_ended (cluster, ended_at),

@@ -39,6 +39,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           TEXT COLLATE "C",
     node_id          TEXT,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
+    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
+        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
     outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
     signature_hash   INTEGER GENERATED ALWAYS AS (hashtext(signature)) STORED,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
@@ -51,7 +53,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
         ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_at) WHERE ready_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_level, ready_at) WHERE ready_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;

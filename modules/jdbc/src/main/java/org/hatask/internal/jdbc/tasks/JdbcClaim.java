@@ -3,14 +3,18 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
@@ -23,18 +27,21 @@ import org.hatask.spi.TaskRecord;
  * The locks last only as long as the statements; no row is locked while a task runs. An instance runs once, on one
  * thread.
  *
- * <p>A <em>signature</em> identifies the parameter and return types of a task's method. A <em>queue</em> consists of
- * the waiting tasks of one name and signature, and is one range of the index {@code ready}. The generated column {@code
- * ready_at} is the due time of a waiting task, and null for other tasks. A claim reads a limited number of index
- * entries for each name that is requested and not paused. Tasks of other names or signatures, tasks that are not due
- * and finished tasks are outside these index ranges and cost nothing.
+ * <p>A <em>signature</em> identifies the parameter and return types of a task's method. A {@linkplain TaskQueue queue}
+ * is one range of the index {@code ready}. The generated column {@code ready_at} is the due time of a waiting task, and
+ * null for other tasks. A claim reads a limited number of index entries for each of the {@link DueQueues}. Tasks of
+ * other names or signatures, tasks that are not due and finished tasks cost nothing.
+ *
+ * <p>The due part of a queue is split into two <em>ranges</em>. The range of the overdue tasks has the highest
+ * <em>rank</em>, and the rank of the other range is the priority. A claim reads all windows of a rank before the next
+ * rank. Otherwise a low priority would start whenever another node has locked the first tasks of a high priority.
  *
  * <p>The statements are {@linkplain SqlDialect templates} with the placeholders of {@link TaskTables}.
  */
 final class JdbcClaim {
 
     /**
-     * The maximum number of tasks per name that a claim skips because they are locked, expired or reserved for other
+     * The maximum number of tasks per range that a claim skips because they are locked, expired or reserved for other
      * nodes.
      */
     static final int MAX_SKIPPED = 300;
@@ -56,33 +63,35 @@ final class JdbcClaim {
         }
     }
 
-    /** Reads the due tasks of the queue {@code w}, oldest first. */
-    private static final String QUEUE_IN_POSTGRESQL = """
+    private static final int OVERDUE_RANK = Integer.MAX_VALUE;
+
+    /** The maximum number of ranges in one statement of the databases that need a subquery for each. */
+    private static final int RANGES_PER_STATEMENT = 128;
+
+    /** Reads the tasks of the range {@code w}, oldest first. */
+    private static final String RANGE_IN_POSTGRESQL = """
             SELECT ctid AS row_id, ready_at FROM {tasks}
             WHERE cluster = {cluster} AND task = w.task AND signature_hash = hashtext(w.signature)
-              AND ready_at BETWEEN {earliest} AND {now}
+              AND ready_level = w.ready_level AND ready_at BETWEEN w.first_at AND w.last_at
             ORDER BY ready_at
             """;
 
     /**
-     * Reads the three windows lazily, and locks only the rows that are claimed. Starts only first attempts, because SQL
+     * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. Starts only first attempts, because SQL
      * cannot extend the list of attempts; other tasks become LEASED, and the worker records their start later. {@code
      * ctid} is the physical address of a row. The subqueries around parameters and the outer limits steer the planner,
      * like {@code {first}} in {@link SqlDialect}.
      */
-    private static final String CLAIM_IN_POSTGRESQL = """
-            WITH wanted AS (
-                SELECT * FROM unnest((SELECT CAST(:tasks AS text[])), (SELECT CAST(:signatures AS text[])),
-                                     (SELECT CAST(:leftToOthers AS int8[]))) w (task, signature, left_millis)
-                WHERE task NOT IN (SELECT p.task FROM {paused} p WHERE p.cluster = {cluster})
+    private static final String CLAIM_IN_POSTGRESQL = DueQueues.WITH_HEADS_IN_POSTGRESQL
+            + """
+            , ranges AS (
+                SELECT task, signature, (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, ready_level, r.*
+                FROM heads, LATERAL (VALUES
+                    ({overdueRank}, ready_at, LEAST((SELECT CAST(:overdueBefore AS int8)) - 1, {now})),
+                    (ready_level >> 1, GREATEST((SELECT CAST(:overdueBefore AS int8)), ready_at), {now})) r (rank, first_at, last_at)
+                WHERE ready_at IS NOT NULL AND first_at <= last_at
                   AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
-            asked AS (SELECT CAST(:atMost AS int8) AS n),
-            oldest AS (
-                SELECT * FROM wanted w,
-                LATERAL (SELECT * FROM ({queue} LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r),
-            -- The queues that may have more due tasks than their first window.
-            filled AS (
-                SELECT task, signature, left_millis FROM oldest GROUP BY 1, 2, 3 HAVING COUNT(*) = (SELECT n FROM asked))
+            asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
             SET version = LEAST(version, {maxVersion}) + 1, worker = :worker, node_id = :node,
                 state = CASE WHEN {starts} THEN 'RUNNING' ELSE 'LEASED' END,
@@ -91,27 +100,36 @@ final class JdbcClaim {
                     THEN (CAST(:firstAttempts AS text[]))[array_position(CAST(:tasks AS text[]), task)] ELSE attempts END
             -- The array makes the inner query run once. A join might run it again and lock more rows.
             WHERE id = ANY (ARRAY(
-                SELECT l.id FROM (
+                SELECT l.id FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (
+                    WITH oldest AS (
+                        SELECT * FROM ranges w, LATERAL (SELECT * FROM ({range} LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r
+                        WHERE w.rank = g.rank),
+                    -- The ranges that may have more tasks than their first window.
+                    filled AS (
+                        SELECT task, signature, left_millis, ready_level, rank, first_at, last_at FROM oldest
+                        GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING COUNT(*) = (SELECT n FROM asked))
                     (SELECT * FROM oldest ORDER BY ready_at)
                     UNION ALL (SELECT * FROM filled w, LATERAL (
-                        SELECT * FROM ({queue} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
+                        SELECT * FROM ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
                     UNION ALL (SELECT * FROM filled w, LATERAL (
-                        SELECT * FROM ({queue} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
-                ) c, LATERAL (SELECT id FROM {tasks} WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
+                        SELECT * FROM ({range} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
+                ) c, LATERAL (SELECT id FROM {tasks} t WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
                 LIMIT (SELECT n FROM asked)))
             RETURNING {columns}, worker, node_id
-            """.replace("{queue}", QUEUE_IN_POSTGRESQL)
-            .replace("{claimable}", claimable("c.signature", "c.left_millis"))
-            .replace("{starts}", ":start AND attempts = '" + TaskRows.NO_ATTEMPTS + "'")
-            .replace("{skipped}", Integer.toString(MAX_SKIPPED))
-            .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
+            """.replace("{range}", RANGE_IN_POSTGRESQL)
+                    .replace("{claimable}", claimable("c.signature", "c.left_millis"))
+                    .replace("{starts}", ":start AND attempts = '" + TaskRows.NO_ATTEMPTS + "'")
+                    .replace("{overdueRank}", Integer.toString(OVERDUE_RANK))
+                    .replace("{skipped}", Integer.toString(MAX_SKIPPED))
+                    .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
 
-    /** Reads a window of the queue number {@code #}, without locks. */
+    /** Reads a window of the range number {@code #}, without locks. */
     private static final String WINDOW = """
-            (SELECT task, id, version, ready_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
-             FROM {tasks} {byDueTime}
-             WHERE cluster = {cluster} AND task = :task# AND signature_hash = {hash} AND ready_at BETWEEN {earliest} AND {now}
-             ORDER BY {h2 cluster, task, signature_hash,} ready_at {direction} LIMIT :size)
+            (SELECT # AS range_number, id, version, ready_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
+             FROM {tasks} t {byDueTime}
+             WHERE cluster = {cluster} AND task = :task# AND signature_hash = {hash} AND ready_level = :level#
+               AND ready_at BETWEEN :first# AND :last# AND ready_at <= {now}
+             ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at {direction} LIMIT :size)
             """.replace("{claimable}", claimable(":signature#", ":leftToOthers#"))
             .replace("{hash}", TaskTables.hash(":signature#"));
 
@@ -132,37 +150,39 @@ final class JdbcClaim {
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 
-    private record RequestedQueue(String task, String signature, long leftToOthersMillis, String firstAttempt) {}
+    private record QueueRange(TaskQueue queue, int rank, long firstAt, long lastAt) {}
 
-    private record ClaimCandidate(String task, String id, long version, long readyAt, boolean claimable) {}
+    private record ClaimCandidate(QueueRange range, String id, long version, long readyAt, boolean claimable) {}
 
     private final TaskStoreConnections connections;
     private final ClaimRequest request;
     private final Instant now;
-    private final List<RequestedQueue> queues = new ArrayList<>();
+    private final long overdueBefore;
 
     /** Prepares a claim. {@code now} is the current time of the store. */
     JdbcClaim(TaskStoreConnections connections, ClaimRequest request, Instant now) {
         this.connections = connections;
         this.request = request;
         this.now = now;
-        request.tasks()
-                .forEach((name, task) -> queues.add(new RequestedQueue(
-                        name,
-                        task.signature(),
-                        task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis(),
-                        TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))));
+        overdueBefore = Objects.requireNonNullElse(request.overdueBefore(), Instant.EPOCH)
+                .toEpochMilli();
     }
 
     /**
-     * Returns the SQL condition for a task that this node may claim. If this node ran the last attempt, the retry is
+     * Returns the SQL condition for a task {@code t} that this node may claim. If this node ran the last attempt, the retry is
      * reserved for other nodes for some time.
      */
-    private static String claimable(String signature, String leftToOthersMillis) {
+    static String claimable(String signature, String leftToOthersMillis) {
         return """
                 ready_at <= {now} AND {notOutdated} AND {decryptable} AND signature = %s
                 AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {now} - %s)
+                AND (predecessor IS NULL
+                     OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') NOT IN ('LEASED', 'RUNNING'))
                 """.formatted(signature, leftToOthersMillis);
+    }
+
+    private long leftToOthersMillis(ClaimRequest.Claimable task) {
+        return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
     }
 
     TaskRows run() {
@@ -177,66 +197,98 @@ final class JdbcClaim {
         while (estimate < request.atMost()) {
             estimate *= 10;
         }
-        Map<String, ?> parameters = Map.of(
-                "tasks", queues.stream().map(RequestedQueue::task).toArray(String[]::new),
-                "signatures", queues.stream().map(RequestedQueue::signature).toArray(String[]::new),
-                "leftToOthers",
-                        queues.stream().map(RequestedQueue::leftToOthersMillis).toArray(Long[]::new),
+        Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
+        Map<String, Object> parameters = new HashMap<>(DueQueues.arrays(request));
+        parameters.putAll(Map.of(
+                "leftToOthers", tasks.stream().map(this::leftToOthersMillis).toArray(Long[]::new),
                 "firstAttempts",
-                        queues.stream().map(RequestedQueue::firstAttempt).toArray(String[]::new),
-                "start", request.tasks().values().stream().allMatch(request::startsWithClaim),
+                        tasks.stream()
+                                .map(task -> TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))
+                                .toArray(String[]::new),
+                "overdueBefore", overdueBefore,
+                "start", tasks.stream().allMatch(request::startsWithClaim),
                 "worker", request.holder().worker(),
                 "node", request.holder().nodeId(),
-                "atMost", request.atMost());
+                "atMost", request.atMost()));
         return new TaskRows(session, connections.encryptedColumns())
                 .select(CLAIM_IN_POSTGRESQL.replace("{estimate}", Long.toString(estimate)), parameters);
     }
 
     private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
-        List<String> paused = session.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString("task"));
-        List<RequestedQueue> remainingQueues = new ArrayList<>(queues);
-        remainingQueues.removeIf(queue -> paused.contains(queue.task()));
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
-        Set<String> tried = new HashSet<>();
-        for (QueueWindow window : QueueWindow.values()) {
-            if (remainingQueues.isEmpty() || stillNeeded(locked) == 0) {
-                break;
+        for (List<QueueRange> ofRank : rangesByRank(DueQueues.find(session, request))) {
+            for (int from = 0; from < ofRank.size(); from += RANGES_PER_STATEMENT) {
+                lockInWindows(
+                        session, ofRank.subList(from, Math.min(ofRank.size(), from + RANGES_PER_STATEMENT)), locked);
             }
-            List<ClaimCandidate> found = candidates(session, remainingQueues, window);
-            List<ClaimCandidate> untried = found.stream()
-                    .filter(task -> task.claimable() && tried.add(task.id()))
-                    .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
-                    .toList();
-            lock(untried, locked);
-            Map<String, Long> sizes =
-                    found.stream().collect(Collectors.groupingBy(ClaimCandidate::task, Collectors.counting()));
-            // A queue that did not fill this window has no further due tasks.
-            remainingQueues.removeIf(queue -> sizes.getOrDefault(queue.task(), 0L) < window.size(request.atMost()));
         }
         List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
         session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.UPDATED_COLUMNS, task));
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
+    /** Returns the ranges of each rank, the highest rank first. */
+    private Collection<List<QueueRange>> rangesByRank(Map<TaskQueue, Instant> heads) {
+        List<QueueRange> ranges = new ArrayList<>();
+        heads.forEach((queue, head) -> {
+            long firstAt = head.toEpochMilli();
+            if (firstAt < overdueBefore) {
+                ranges.add(new QueueRange(queue, OVERDUE_RANK, firstAt, overdueBefore - 1));
+            }
+            ranges.add(new QueueRange(queue, queue.priority(), Math.max(firstAt, overdueBefore), Long.MAX_VALUE));
+        });
+        return ranges.stream()
+                .sorted(Comparator.comparingLong(QueueRange::firstAt))
+                .collect(Collectors.groupingBy(QueueRange::rank, TreeMap::new, Collectors.toList()))
+                .descendingMap()
+                .values();
+    }
+
+    private void lockInWindows(SqlSession session, List<QueueRange> ranges, TaskRows locked) throws SQLException {
+        List<QueueRange> remaining = new ArrayList<>(ranges);
+        Set<String> tried = new HashSet<>();
+        for (QueueWindow window : QueueWindow.values()) {
+            if (remaining.isEmpty() || stillNeeded(locked) == 0) {
+                break;
+            }
+            List<ClaimCandidate> found = candidates(session, remaining, window);
+            List<ClaimCandidate> untried = found.stream()
+                    .filter(task -> task.claimable() && tried.add(task.id()))
+                    .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
+                    .toList();
+            lock(untried, locked);
+            Map<QueueRange, Long> sizes =
+                    found.stream().collect(Collectors.groupingBy(ClaimCandidate::range, Collectors.counting()));
+            // A range that did not fill this window has no further tasks.
+            remaining.removeIf(range -> sizes.getOrDefault(range, 0L) < window.size(request.atMost()));
+        }
+    }
+
     private int stillNeeded(TaskRows locked) {
         return request.atMost() - locked.tasks().size();
     }
 
-    private List<ClaimCandidate> candidates(SqlSession session, List<RequestedQueue> from, QueueWindow window)
+    private List<ClaimCandidate> candidates(SqlSession session, List<QueueRange> from, QueueWindow window)
             throws SQLException {
         Map<String, Object> parameters =
                 new HashMap<>(Map.of("node", request.holder().nodeId(), "size", window.size(request.atMost())));
         for (int i = 0; i < from.size(); i++) {
-            parameters.put("task" + i, from.get(i).task());
-            parameters.put("signature" + i, from.get(i).signature());
-            parameters.put("leftToOthers" + i, from.get(i).leftToOthersMillis());
+            TaskQueue queue = from.get(i).queue();
+            parameters.put("task" + i, queue.task());
+            parameters.put("signature" + i, queue.signature());
+            parameters.put("level" + i, DueQueues.level(queue));
+            parameters.put("first" + i, from.get(i).firstAt());
+            parameters.put("last" + i, from.get(i).lastAt());
+            parameters.put(
+                    "leftToOthers" + i,
+                    leftToOthersMillis(Objects.requireNonNull(request.tasks().get(queue.task()))));
         }
         return session.query(
                 SqlSession.repeat(
                         window == QueueWindow.NEWEST ? NEWEST_FIRST : OLDEST_FIRST, " UNION ALL ", from.size()),
                 parameters,
                 row -> new ClaimCandidate(
-                        row.getString("task"),
+                        from.get(row.getInt("range_number")),
                         row.getString("id"),
                         row.getLong("version"),
                         row.getLong("ready_at"),

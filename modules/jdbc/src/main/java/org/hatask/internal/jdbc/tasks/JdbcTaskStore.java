@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +17,7 @@ import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ReservedConnections;
+import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
 import org.hatask.internal.jdbc.ConnectionSource;
@@ -54,9 +54,6 @@ import org.springframework.beans.factory.InitializingBean;
 public final class JdbcTaskStore implements TaskStore, ReservedConnections, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
-
-    private static final Comparator<TaskRecord> EARLIEST_DUE_FIRST =
-            Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
 
     /** Connections for submissions outside a transaction, queries, operator commands and housekeeping. */
     private static final int REQUEST_CONNECTIONS = 2 * GroupCommit.WRITERS;
@@ -380,7 +377,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
             return List.of();
         }
         return quarantine.filter(new JdbcClaim(connections, request, now()).run()).stream()
-                .sorted(EARLIEST_DUE_FIRST)
+                .sorted(TaskQueue.claimOrder(request))
                 .toList();
     }
 

@@ -8,8 +8,10 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -30,7 +32,7 @@ import org.slf4j.event.Level;
  * through an index, and then reads a limited number of index entries for each name. The cost therefore depends on the
  * number of names and not on the number of tasks.
  *
- * <p>A <em>queue</em> consists of the waiting tasks of one name and method signature. The statements are templates with
+ * <p>A <em>queue</em> consists of the waiting tasks of one name, method signature and {@linkplain DueQueues level}. The statements are templates with
  * the placeholders of {@link TaskTables}.
  */
 record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
@@ -63,32 +65,41 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /**
      * Expects the parameters from {@link #after}. Only PostgreSQL's index is limited to waiting tasks. In other
-     * databases, the queue that is found may be empty.
+     * databases, the row that is found may have no level.
      */
     private static final String FIRST_QUEUE_OF_NEXT_NAME = """
-            {first 1 SELECT task, signature, signature_hash FROM {tasks} {index ready}
+            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
              WHERE cluster = {cluster} AND task >= :from AND task > :previous {postgresql AND ready_at IS NOT NULL}
-             ORDER BY {h2 cluster,} task, signature_hash}
+             ORDER BY {h2 cluster,} task, signature_hash, ready_level}
             """;
 
     private static final String NEXT_QUEUE_OF_NAME = """
-            {first 1 SELECT task, signature, signature_hash FROM {tasks} {index ready}
+            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
              WHERE cluster = {cluster} AND task = :task AND signature_hash >= :hash {postgresql AND ready_at IS NOT NULL}
-             ORDER BY {h2 cluster, task,} signature_hash}
+             ORDER BY {h2 cluster, task,} signature_hash, ready_level}
+            """;
+
+    private static final String NEXT_QUEUE_OF_SIGNATURE = """
+            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
+             WHERE cluster = {cluster} AND task = :task AND signature_hash = :hash AND ready_level >= :level
+               {postgresql AND ready_at IS NOT NULL}
+             ORDER BY {h2 cluster, task, signature_hash,} ready_level}
             """;
 
     private static final String QUEUE_LENGTH = """
             SELECT COUNT(*) FROM (
                 {first :atMost SELECT ready_at FROM {tasks} {index ready}
-                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at >= {earliest}
-                 ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
+                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_level = :level
+                   AND ready_at >= {earliest}
+                 ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at}) q
             """.formatted(TaskTables.hash(":signature"));
 
     private static final String DUE_TASKS = """
             FROM (
                 {first :atMost SELECT ready_at, outdated_at FROM {tasks} {index ready}
-                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_at BETWEEN {earliest} AND {now}
-                 ORDER BY {h2 cluster, task, signature_hash,} ready_at}) q
+                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_level = :level
+                   AND ready_at BETWEEN {earliest} AND {now}
+                 ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at}) q
             WHERE {notOutdated} HAVING COUNT(*) > 0
             """.formatted(TaskTables.hash(":signature"));
 
@@ -162,7 +173,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private Map<String, Duration> oldestDue() {
         Map<String, Duration> oldest = new HashMap<>();
-        for (TaskQueue queue : queues()) {
+        for (IndexedQueue queue : queues()) {
             queryNumber(OLDEST_DUE, queue, JdbcClaim.MAX_SKIPPED)
                     .map(Duration::ofMillis)
                     .ifPresent(due ->
@@ -172,47 +183,66 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     Map<String, Long> dueCounts() {
-        Map<String, Long> counts = new HashMap<>();
-        for (TaskQueue queue : queues()) {
-            queryNumber(DUE_COUNT, queue, TaskCounts.CAP)
-                    .ifPresent(due -> counts.merge(OneLine.of(queue.task()), due, Long::sum));
+        return count(DUE_COUNT, queue -> OneLine.of(queue.task()));
+    }
+
+    List<WaitingTasks> waiting() {
+        record Method(String task, String signature) {}
+        return count(QUEUE_LENGTH, queue -> new Method(queue.task(), queue.signature())).entrySet().stream()
+                .map(count ->
+                        new WaitingTasks(count.getKey().task(), count.getKey().signature(), count.getValue()))
+                .toList();
+    }
+
+    /** Adds up the counts of the queues in each group, up to {@link TaskCounts#CAP}. Omits zeros. */
+    private <G> Map<G, Long> count(String sql, Function<IndexedQueue, G> groupOf) {
+        Map<G, Long> counts = new HashMap<>();
+        for (IndexedQueue queue : queues()) {
+            G group = groupOf.apply(queue);
+            int left = (int) (TaskCounts.CAP - counts.getOrDefault(group, 0L));
+            if (left > 0) {
+                queryNumber(sql, queue, left)
+                        .filter(count -> count > 0)
+                        .ifPresent(count -> counts.merge(group, count, Long::sum));
+            }
         }
         return counts;
     }
 
-    List<WaitingTasks> waiting() {
-        return queues().stream()
-                .map(queue -> new WaitingTasks(
-                        queue.task(),
-                        queue.signature(),
-                        queryNumber(QUEUE_LENGTH, queue, TaskCounts.CAP).orElse(0L)))
-                .filter(waiting -> waiting.count() > 0)
-                .toList();
-    }
-
-    private Optional<Long> queryNumber(String sql, TaskQueue queue, int rowsAtMost) {
-        Map<String, ?> parameters = Map.of("task", queue.task(), "signature", queue.signature(), "atMost", rowsAtMost);
+    private Optional<Long> queryNumber(String sql, IndexedQueue queue, int rowsAtMost) {
+        Map<String, ?> parameters = Map.of(
+                "task", queue.task(), "signature", queue.signature(), "level", queue.level(), "atMost", rowsAtMost);
         return connections.queryOne(sql, parameters, row -> row.getLong(1));
     }
 
-    /** The waiting tasks of one name and signature. */
-    private record TaskQueue(String task, String signature, long hash) {}
+    private record IndexedQueue(String task, String signature, long hash, int level) {}
 
-    private List<TaskQueue> queues() {
-        List<TaskQueue> queues = new ArrayList<>();
-        Optional<TaskQueue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
+    private List<IndexedQueue> queues() {
+        List<IndexedQueue> queues = new ArrayList<>();
+        Optional<IndexedQueue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
         while (next.isPresent()) {
-            TaskQueue queue = next.get();
-            queues.add(queue);
-            next = queue(NEXT_QUEUE_OF_NAME, Map.of("task", queue.task(), "hash", queue.hash() + 1))
+            IndexedQueue queue = next.get();
+            if (queue.level() != DueQueues.BEFORE_FIRST_LEVEL) {
+                queues.add(queue);
+            }
+            next = queue(
+                            NEXT_QUEUE_OF_SIGNATURE,
+                            Map.of("task", queue.task(), "hash", queue.hash(), "level", queue.level() + 1))
+                    .or(() -> queue(NEXT_QUEUE_OF_NAME, Map.of("task", queue.task(), "hash", queue.hash() + 1)))
                     .or(() -> queue(FIRST_QUEUE_OF_NEXT_NAME, after(queue.task())));
         }
         return queues;
     }
 
-    private Optional<TaskQueue> queue(String sql, Map<String, ?> parameters) {
+    private Optional<IndexedQueue> queue(String sql, Map<String, ?> parameters) {
         return connections.queryOne(
-                sql, parameters, row -> new TaskQueue(row.getString(1), row.getString(2), row.getLong(3)));
+                sql,
+                parameters,
+                row -> new IndexedQueue(
+                        row.getString(1),
+                        row.getString(2),
+                        row.getLong(3),
+                        Objects.requireNonNullElse(row.getObject(4, Integer.class), DueQueues.BEFORE_FIRST_LEVEL)));
     }
 
     /** Returns the names of all stored tasks. */

@@ -130,6 +130,13 @@ abstract class BoundedWorkConformanceTest {
         insert("ha_task", "expired", BACKLOG, "PENDING", Map.of("task", "'stale'", "expires_at", "n"));
         insert("ha_task", "live", 5, "PENDING", Map.of("task", "'stale'", "due_at", "" + (NOW - 1000)));
         insert("ha_task", "due", 20, "PENDING", Map.of("due_at", "" + (NOW - 1000)));
+        insert("ha_task", "ranked", BACKLOG, "PENDING", Map.of("task", "'ranked'", "priority", "MOD(n, 5)"));
+        insert(
+                "ha_task",
+                "later",
+                BACKLOG,
+                "PENDING",
+                Map.of("task", "'ranked'", "priority", "9", "due_at", "" + TOMORROW));
         insert("ha_task_history", "ended", BACKLOG, "SUCCEEDED", Map.of("ended_at", "n"));
         insert(
                 "ha_task_history",
@@ -165,6 +172,9 @@ abstract class BoundedWorkConformanceTest {
                 .isEmpty());
         measure("claim from a backlog", 200, store -> assertThat(claim(store, "other"))
                 .hasSize(10));
+        measure("claim by priority", 200, store -> assertThat(claim(store, "ranked"))
+                .hasSize(10)
+                .allMatch(task -> task.flow().priority() == 4));
         measure("claim behind expired tasks", 1000, store -> assertThat(claim(store, "stale"))
                 .hasSize(5));
     }
@@ -185,15 +195,15 @@ abstract class BoundedWorkConformanceTest {
         measure("page of a rare name", 200, store -> assertThat(store.list(new TaskQuery("none", Set.of(), null, 20)))
                 .isEmpty());
         measure("schedules", 300, store -> assertThat(store.schedules(50)).hasSize(1));
-        // At most six large ranges. MySQL counts a row again when it reads it from a derived table.
-        int capped = 6 * (TaskCounts.CAP + 500) * (database == Database.MYSQL ? 3 : 1);
+        // At most seven large ranges. MySQL counts a row again when it reads it from a derived table.
+        int capped = 7 * (TaskCounts.CAP + 1000) * (database == Database.MYSQL ? 3 : 1);
         measure("counts", capped, store -> assertThat(store.counts().byTask().get("mail"))
                 .containsEntry(TaskState.PENDING, (long) TaskCounts.CAP)
                 .containsEntry(TaskState.RUNNING, 30L));
         measure("due counts", capped, store -> assertThat(store.dueCounts())
                 .containsEntry("other", (long) TaskCounts.CAP));
         measure("waiting", capped, store -> assertThat(store.waiting())
-                .hasSize(5)
+                .hasSize(6)
                 .allMatch(queue -> queue.count() == TaskCounts.CAP));
     }
 
