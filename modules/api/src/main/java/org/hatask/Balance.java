@@ -17,8 +17,8 @@ public enum Balance {
     /** Picks two nodes at random and chooses the one with fewer calls in progress. */
     LEAST_ACTIVE,
     /**
-     * Chooses the same node for the same {@link TaskKey}. When a node is lost, only its keys move to other nodes. They move back
-     * when the node returns.
+     * Chooses the same node for all calls with the same {@link TaskKey} argument. When a node is lost, only its keys move to other
+     * nodes. They move back when the node returns.
      */
     CONSISTENT_HASH,
     /**

@@ -307,7 +307,7 @@ public record HaProperties(
      * Properties of a group.
      *
      * @param partitions number of partitions into which the group's keys are divided. Each partition has its own
-     *     master. Applies to tasks with a TaskKey parameter and must be the same on every node
+     *     master. Applies to tasks with a @TaskKey parameter and must be the same on every node
      */
     public record GroupProperties(@DefaultValue("1") int partitions) {}
 
