@@ -39,7 +39,7 @@ final class NodeIdentity {
     private final HaProperties.NodeProperties properties;
     private final ApplicationContext context;
     private final Machine machine;
-    private final boolean hasLocalStore;
+    private final CoordinationEndpoint endpoint;
     private final String host;
     private final String incarnation = HexFormat.of().formatHex(randomBytes());
     private final Instant startedAt = Instant.now();
@@ -49,7 +49,7 @@ final class NodeIdentity {
         this.properties = properties;
         this.context = context;
         this.machine = Machine.detect(context.getEnvironment());
-        this.hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
+        this.endpoint = endpoint;
         this.host = host(properties, endpoint.isOnThisMachine(), context.getEnvironment());
         this.id = id(properties);
     }
@@ -122,6 +122,7 @@ final class NodeIdentity {
     /** Logs a warning if other hosts cannot reach the announced address, or if a promotion would not survive a deployment. */
     void warnAboutDefaults(Node announced, boolean manualElection) {
         HostScope scope = hostScope();
+        boolean hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
         boolean isIntended = scope == HostScope.LOOPBACK && hasLocalStore
                 || scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost();
         if (announced.acceptsLinks() && scope != HostScope.ROUTABLE && !isIntended) {
@@ -131,6 +132,14 @@ final class NodeIdentity {
                     id,
                     announced.uri(),
                     scope.description());
+        } else if (announced.acceptsLinks() && scope == HostScope.LOOPBACK && !hasConfiguredHost() && endpoint.isDatabaseServer()) {
+            log.info(
+                    "Node {} announces the loopback address {} and reaches its database at {}, so all nodes must run on"
+                            + " this machine. If that URL is a proxy to a database that nodes on other hosts share, set"
+                            + " ha.security.key, and set ha.node.host to an address that all nodes can reach",
+                    id,
+                    announced.uri(),
+                    endpoint.address());
         }
         boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
         boolean hasStableId = StringUtils.hasText(properties.id()) || hasStableName && fixedPort() != null;
