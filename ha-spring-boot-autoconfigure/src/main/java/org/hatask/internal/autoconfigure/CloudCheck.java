@@ -1,6 +1,5 @@
 package org.hatask.internal.autoconfigure;
 
-import java.util.List;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.cloud.CloudPlatform;
@@ -12,9 +11,6 @@ import org.springframework.core.env.StandardEnvironment;
  * a platform each instance has its own loopback address and its own files.
  */
 final class CloudCheck {
-
-    private static final List<String> TEST_FRAMEWORKS =
-            List.of("org.junit.", "org.testng.", "io.cucumber.", "io.kotest.", "org.springframework.test.");
 
     /** Null if the defaults for development may be used. */
     private final @Nullable CloudPlatform platform;
@@ -36,10 +32,7 @@ final class CloudCheck {
     private static boolean isBuildMachine(CloudPlatform platform, Environment environment) {
         return !platform.isEnforced(environment)
                 && platform.isDetected(new StandardEnvironment())
-                && (HaDefaults.isTest(environment)
-                        || StackWalker.getInstance()
-                                .walk(frames -> frames.anyMatch(
-                                        frame -> TEST_FRAMEWORKS.stream().anyMatch(frame.getClassName()::startsWith))));
+                && TestSupport.isStartedByTest(environment);
     }
 
     /**

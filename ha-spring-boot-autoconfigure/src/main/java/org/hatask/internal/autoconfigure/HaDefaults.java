@@ -45,12 +45,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String SOURCE_NAME = "ha-defaults";
 
     /**
-     * The property source of {@code @SpringBootTest}. The source exists even if the test declares no properties, so its
-     * presence identifies a test.
-     */
-    private static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
-
-    /**
      * ZooKeeper and Curator log a stack trace for every lost connection. HA Task logs one line for the loss and one for
      * the recovery.
      */
@@ -101,12 +95,12 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (AheadOfTimeCheck.isAheadOfTime()) {
             environment.getPropertySources().addLast(new MapPropertySource("ha-ahead-of-time", AHEAD_OF_TIME));
         }
-        if (isTest(environment)) {
+        if (TestSupport.isSpringBootTest(environment)) {
             // Only the test itself can override this value. The application's files and environment variables cannot.
             environment
                     .getPropertySources()
                     .addAfter(
-                            TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
+                            TestSupport.TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
@@ -121,12 +115,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     (endpoint, access) -> restrictAccess(environment, defaults, endpoint, access));
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
-    }
-
-    /** Returns whether the environment belongs to a {@code @SpringBootTest}. */
-    static boolean isTest(Environment environment) {
-        return environment instanceof ConfigurableEnvironment configurable
-                && configurable.getPropertySources().contains(TEST_PROPERTY_SOURCE);
     }
 
     /**

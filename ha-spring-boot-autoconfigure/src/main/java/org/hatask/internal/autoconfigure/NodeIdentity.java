@@ -154,11 +154,15 @@ final class NodeIdentity {
     /** Identifies the socket on which the web server listens, or returns null if there is none. */
     @Nullable
     String socket() {
-        EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
-        EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
+        EmbeddedServer.RunningServer server = runningServer();
         return server == null || server.port() <= 0
                 ? null
                 : machine.socket(context.getEnvironment().getProperty("server.address", ""), server.port());
+    }
+
+    private EmbeddedServer.@Nullable RunningServer runningServer() {
+        EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
+        return embedded == null ? null : embedded.runningServer();
     }
 
     String id() {
@@ -175,8 +179,7 @@ final class NodeIdentity {
      * between nodes). A node without links still executes schedules and durable tasks, and may become master.
      */
     Node complete() {
-        EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
-        EmbeddedServer.RunningServer server = embedded == null ? null : embedded.runningServer();
+        EmbeddedServer.RunningServer server = runningServer();
         boolean linksEnabled = context.getBean(HaProperties.class).link().enabled();
         if (context.getBeanProvider(MemoryPort.class).getIfAvailable() != null) {
             return node(inMemory(server), linksEnabled ? NodeLinks.BOTH : NodeLinks.NONE);

@@ -1,5 +1,8 @@
 package org.hatask.internal.autoconfigure;
 
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import java.util.List;
 import java.lang.reflect.Method;
 import org.hatask.internal.durable.Transaction;
 import org.jspecify.annotations.Nullable;
@@ -8,10 +11,19 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Recognizes the transactions and mocks of an application's own tests. The test libraries are looked up by name,
+ * Recognizes an application's own tests, and their transactions and mocks. The test libraries are looked up by name,
  * because they are absent in production. Thread-safe.
  */
 final class TestSupport {
+
+    /**
+     * The property source of {@code @SpringBootTest}. The source exists even if the test declares no properties, so its
+     * presence identifies a test.
+     */
+    static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
+
+    private static final List<String> TEST_FRAMEWORKS =
+            List.of("org.junit.", "org.testng.", "io.cucumber.", "io.kotest.", "org.springframework.test.");
 
     private static final String TEST_TRANSACTION = "org.springframework.test.context.transaction.TestTransaction";
 
@@ -20,6 +32,20 @@ final class TestSupport {
     /** @param standalone whether the node is a cluster of its own, as in a {@code @SpringBootTest} */
     TestSupport(boolean standalone, @Nullable ClassLoader loader) {
         this.isTestTransactionActive = standalone ? find(TEST_TRANSACTION, "isActive", loader) : null;
+    }
+
+    /** Returns whether the environment belongs to a {@code @SpringBootTest}. */
+    static boolean isSpringBootTest(Environment environment) {
+        return environment instanceof ConfigurableEnvironment configurable
+                && configurable.getPropertySources().contains(TEST_PROPERTY_SOURCE);
+    }
+
+    /** Returns whether a test of any kind is starting the application. Must be called on the startup thread. */
+    static boolean isStartedByTest(Environment environment) {
+        return isSpringBootTest(environment)
+                || StackWalker.getInstance()
+                        .walk(frames -> frames.anyMatch(
+                                frame -> TEST_FRAMEWORKS.stream().anyMatch(frame.getClassName()::startsWith)));
     }
 
     /**
