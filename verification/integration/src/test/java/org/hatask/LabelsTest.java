@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -51,7 +56,7 @@ class LabelsTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
-    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaLoneNodeAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     @Import(Work.class)
     static class Application {
         @Bean
@@ -132,7 +137,7 @@ class LabelsTest {
     private static List<String> concerns(HaTestNode node) {
         return node.bean(HaEndpoint.class).report().status().concerns().stream()
                 .map(HaReport.Concern::text)
-                .filter(text -> text.contains("label"))
+                .filter(text -> text.startsWith("No available node"))
                 .toList();
     }
 
@@ -193,7 +198,8 @@ class LabelsTest {
     }
 
     @Test
-    void withoutALabelledNodeCallsFailAndStoredWorkWaits(HaTestCluster cluster) {
+    @ExtendWith(OutputCaptureExtension.class)
+    void withoutALabelledNodeCallsFailAndStoredWorkWaits(HaTestCluster cluster, CapturedOutput output) {
         HaTestNode plain = cluster.add("plain", "ha.election.wait=2s");
         Work work = plain.bean(Work.class);
         CompletableFuture<String> stored = work.stored();
@@ -210,6 +216,8 @@ class LabelsTest {
                         "No available node has the label gpu for task fired, task firedHere, task local, task render,"
                                 + " task stored, task strict, task tick",
                         "No available node has the labels eu, gpu for group models");
+        await().during(Duration.ofSeconds(1))
+                .untilAsserted(() -> assertThat(output.getAll()).containsOnlyOnce("Exception: Task fired ("));
         assertThat(stored).isNotDone();
 
         cluster.add("gpu2");
@@ -263,7 +271,7 @@ class LabelsTest {
     void aStandaloneNodeHasEveryLabel() {
         try (var context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .run("--ha.enabled=false", "--ha.task-store.type=memory")) {
+                .run("--ha.enabled=false")) {
             assertThat(context.getBean(Work.class).render()).isEqualTo("alone");
             assertThat(context.getBean(Work.class).train()).isEqualTo("alone");
         }

@@ -52,6 +52,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     /** The tasks for which the warning about direct use of Spring's {@code TaskScheduler} has been logged. */
     private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
 
+    /** The scheduled tasks that were last fired while no node had their labels. */
+    private final Set<String> firedWithoutLabels = ConcurrentHashMap.newKeySet();
+
     /**
      * The services that the interceptor needs. They are looked up at the first call, because beans are proxied before
      * the engine exists.
@@ -146,6 +149,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 services.durable().recordFiring(task, null);
                 return defaultResult(task);
             }
+            if (isWaitingForLabels(task, services)) {
+                return defaultResult(task);
+            }
             return withCallerAdvice(task, invocation, () -> fire(task, invocation, services));
         }
         if (isManuallyScheduled(services) && warnedTasks.add(task.name())) {
@@ -161,6 +167,18 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private @Nullable Object withCallerAdvice(
             TaskDefinition task, MethodInvocation invocation, AdviceChain.Dispatch dispatch) throws Throwable {
         return task.isDurable() ? dispatch.run() : advice.call(invocation, dispatch);
+    }
+
+    /**
+     * Returns whether to skip a firing because no node has the labels. The first such firing is not skipped, so that the lost run
+     * is reported. Later ones would only flood the log and block Spring's scheduler.
+     */
+    private boolean isWaitingForLabels(TaskDefinition task, Engine services) {
+        if (RoleRouter.missingLabels(services.cluster().view(), task).isEmpty()) {
+            firedWithoutLabels.remove(task.name());
+            return false;
+        }
+        return !firedWithoutLabels.add(task.name());
     }
 
     private static boolean firesSchedule(TaskDefinition task, Engine services) {
