@@ -4,11 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
-import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +13,8 @@ import java.util.stream.IntStream;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
@@ -29,11 +26,14 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -56,7 +56,11 @@ class LabelsTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
-    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaLoneNodeAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
+    @ImportAutoConfiguration({
+        HaEndpointAutoConfiguration.class,
+        HaLoneNodeAutoConfiguration.class,
+        HaTaskStoreAutoConfiguration.class
+    })
     @Import(Work.class)
     static class Application {
         @Bean
@@ -174,6 +178,8 @@ class LabelsTest {
         assertRefused(
                 plain.bean(GroupCommandHandler.class).submit(command(CommandKind.DEMOTE, "gpu2"), "models"), "labels");
         assertRefused(plain.bean(CommandHandler.class).submit(command(CommandKind.DRAIN, "gpu2")), "labels eu, gpu");
+        assertThat(String.valueOf(plain.bean(HaEndpoint.class).detail("explain", "render", null)))
+                .containsOnlyOnce("the node lacks the label gpu");
         assertThat(gpu1.bean(NodeHealth.class).hasHealthyOthers()).isTrue();
         assertThat(gpu2.bean(NodeHealth.class).hasHealthyOthers()).isFalse();
         assertThat(plain.bean(HaEndpoint.class).report().members())

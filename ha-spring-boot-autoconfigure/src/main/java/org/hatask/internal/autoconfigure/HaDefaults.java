@@ -100,7 +100,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
             environment
                     .getPropertySources()
                     .addAfter(
-                            TestSupport.TEST_PROPERTY_SOURCE, new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
+                            TestSupport.TEST_PROPERTY_SOURCE,
+                            new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
         }
         Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {

@@ -132,7 +132,10 @@ final class NodeIdentity {
                     id,
                     announced.uri(),
                     scope.description());
-        } else if (announced.acceptsLinks() && scope == HostScope.LOOPBACK && !hasConfiguredHost() && endpoint.isDatabaseServer()) {
+        } else if (announced.acceptsLinks()
+                && scope == HostScope.LOOPBACK
+                && !hasConfiguredHost()
+                && endpoint.isDatabaseServer()) {
             log.info(
                     "Node {} announces the loopback address {} and reaches its database at {}, so all nodes must run on"
                             + " this machine. If that URL is a proxy to a database that nodes on other hosts share, set"

@@ -1,12 +1,12 @@
 package org.hatask.internal.autoconfigure;
 
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
-import java.util.List;
 import java.lang.reflect.Method;
+import java.util.List;
 import org.hatask.internal.durable.Transaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
