@@ -216,6 +216,14 @@ public interface TaskStore extends AutoCloseable {
     List<FailedRun> failedRuns(int atMostPerName);
 
     /**
+     * Returns the ids of the tasks with this name whose records cannot be read and therefore halt an {@linkplain TaskLimit#ordered ordered}
+     * key. Polled by every node for each ordered name.
+     */
+    default List<String> quarantined(String taskName, int atMost) {
+        return List.of();
+    }
+
+    /**
      * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
      * with an {@linkplain TaskRecord#failedAt unresolved failure} stay.
      *

@@ -90,7 +90,12 @@ public abstract class SampleContext {
         String lockAtMostFor();
     }
 
+    public interface JdbcTemplate {
+        int update(String sql, Object... arguments);
+    }
+
     protected Desk desk;
+    protected JdbcTemplate jdbc;
     protected JdbcFence fence;
     protected Ledger ledger;
     protected Mails mails;

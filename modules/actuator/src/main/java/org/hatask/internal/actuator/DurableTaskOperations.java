@@ -41,7 +41,7 @@ import org.springframework.scheduling.support.CronExpression;
  * {@code id} selects one stored call or one schedule, and {@code by} is the operator's name.
  *
  * <p>A failure is <em>unresolved</em> until a later run succeeds or an operator dismisses the failure. Responses never
- * contain the arguments or results of tasks. Thread-safe.
+ * contain the results of tasks, or arguments other than the key. Thread-safe.
  */
 public final class DurableTaskOperations {
 
@@ -53,11 +53,14 @@ public final class DurableTaskOperations {
     private static final int MAX_LOGGED_LENGTH = 200;
 
     private static final Set<TaskState> RETRIABLE = EnumSet.of(TaskState.FAILED, TaskState.PARKED);
-    private static final Set<TaskState> CANCELLABLE = EnumSet.copyOf(
+    private static final Set<TaskState> UNFINISHED = EnumSet.copyOf(
             Stream.of(TaskState.values()).filter(state -> !state.isFinal()).toList());
+    private static final Set<TaskState> CANCELLABLE =
+            EnumSet.complementOf(EnumSet.of(TaskState.SUCCEEDED, TaskState.CANCELLED));
 
     private final TaskManager manager;
-    private final TaskCountsCache counts;
+    private final TaskCountsCache<TaskCounts> counts;
+    private final LimitOperations limits;
 
     /**
      * Runs the commands for all tasks of a name, one at a time. Each command is queued with a new object as its key, so
@@ -67,7 +70,12 @@ public final class DurableTaskOperations {
 
     public DurableTaskOperations(TaskManager manager) {
         this.manager = manager;
-        this.counts = new TaskCountsCache(manager::counts, System::nanoTime);
+        this.counts = new TaskCountsCache<>(manager::counts, System::nanoTime);
+        this.limits = new LimitOperations(manager, counts);
+    }
+
+    LimitOperations limits() {
+        return limits;
     }
 
     /**
@@ -76,7 +84,7 @@ public final class DurableTaskOperations {
      * @param counts the number of tasks by state
      * @param byTask the non-zero counts by task name and state
      * @param countCap a count of one name and state that has this value means "at least this many"
-     * @param oldestDue how long the oldest due task has waited; null if no task is due
+     * @param oldestDue how long the oldest due task without a limit has waited; null if no such task is due
      * @param paused the names of paused tasks
      * @param unrunnable waiting tasks that no member of the cluster can execute
      * @param failures the unresolved failures, by task name
@@ -101,7 +109,13 @@ public final class DurableTaskOperations {
             List<DurableTaskInfo> tasks,
             @Nullable String next) {}
 
-    /** One task, without its arguments and result. */
+    /**
+     * One task, without its arguments and result.
+     *
+     * @param key the idempotency key
+     * @param taskKey the start of the {@link org.hatask.TaskKey} argument
+     * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
+     */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record DurableTaskInfo(
             String id,
@@ -110,6 +124,9 @@ public final class DurableTaskOperations {
             Instant submittedAt,
             String submittedBy,
             @Nullable String key,
+            @Nullable String taskKey,
+            int priority,
+            boolean haltsKey,
             Instant dueAt,
             @Nullable Instant expiresAt,
             @Nullable Instant endedAt,
@@ -177,13 +194,13 @@ public final class DurableTaskOperations {
                     taskCounts.byState(),
                     taskCounts.byTask(),
                     TaskCounts.CAP,
-                    taskCounts.oldestDue(name -> true),
+                    taskCounts.oldestDue(name -> !manager.isLimited(name)),
                     manager.paused(),
                     manager.unrunnable(),
                     manager.failures(),
                     taskCounts.unreadable(),
                     manager.supersededOutcomes(),
-                    page.stream().map(DurableTaskOperations::toInfo).toList(),
+                    page.stream().map(this::toInfo).toList(),
                     page.size() < query.atMost()
                             ? null
                             : TaskQuery.Position.of(page.get(page.size() - 1)).toString());
@@ -208,9 +225,9 @@ public final class DurableTaskOperations {
     @Nullable
     Object detail(String id) {
         return manager.isRunning()
-                ? read(List.of("detail", id), () -> manager.summary(id)
-                        .map(DurableTaskOperations::detail)
-                        .orElse(null))
+                ? read(
+                        List.of("detail", id),
+                        () -> manager.summary(id).map(this::toDetail).orElse(null))
                 : errorResponse(404, manager.notRunningReason());
     }
 
@@ -393,8 +410,10 @@ public final class DurableTaskOperations {
         if (!allowed.containsAll(states)) {
             return errorResponse(400, "'state' must be one or more of " + allowed + " to " + verb + ".");
         }
-        return response(mapStoreErrors(() -> bulkCommands.run(
-                new Object(), () -> cancelOrRetryAll(by, verb, task.strip(), states.isEmpty() ? allowed : states))));
+        // Cancelling a FAILED task resolves its failure and releases its key, so the operator must name that state.
+        Set<TaskState> selected = !states.isEmpty() ? states : verb.equals("cancel") ? UNFINISHED : RETRIABLE;
+        return response(mapStoreErrors(
+                () -> bulkCommands.run(new Object(), () -> cancelOrRetryAll(by, verb, task.strip(), selected))));
     }
 
     private Object cancelOrRetryAll(String by, String verb, String task, Set<TaskState> states) {
@@ -428,7 +447,7 @@ public final class DurableTaskOperations {
                     "The task is "
                             + manager.find(id).orElse(before.get()).state() + ": "
                             + (verb.equals("cancel")
-                                    ? "a finished task cannot be cancelled."
+                                    ? "a finished task cannot be cancelled, unless it has an unresolved failure."
                                     : "only a FAILED or PARKED task can be retried."));
         }
         TaskRecord changedTask = changed.get();
@@ -443,9 +462,13 @@ public final class DurableTaskOperations {
     private Object dismiss(String by, String id) {
         Optional<TaskRecord> dismissed = manager.dismiss(id);
         if (dismissed.isEmpty()) {
-            return manager.summary(id).isEmpty()
-                    ? errorResponse(404, "There is no task with this id.")
-                    : errorResponse(409, "The task has no unresolved failure.");
+            return manager.summary(id)
+                    .map(task -> errorResponse(
+                            409,
+                            manager.haltsKey(task)
+                                    ? "The task halts its ordered key. Retry the task, or cancel it so that the key continues without it."
+                                    : "The task has no unresolved failure."))
+                    .orElseGet(() -> errorResponse(404, "There is no task with this id."));
         }
         log.info("The failure of task {} was dismissed by {}", dismissed.get(), sanitize(by));
         return new CommandResponse("The failure is dismissed.", toInfo(dismissed.get()));
@@ -456,6 +479,10 @@ public final class DurableTaskOperations {
         log.info("{} failures of task '{}' were dismissed by {}", result.changed(), sanitize(task), sanitize(by));
         return new CommandResponse(
                 "Dismissed: " + result.changed() + "."
+                        + (manager.haltedKeys().stream()
+                                        .anyMatch(halted -> halted.task().equals(task))
+                                ? " Failures that halt an ordered key stay: retry or cancel these tasks."
+                                : "")
                         + (result.more() ? " There may be more: repeat the command." : ""),
                 null,
                 result.changed(),
@@ -480,11 +507,12 @@ public final class DurableTaskOperations {
     }
 
     /** Shortens user input to one line, so that the input cannot forge log entries. */
-    private static String sanitize(String input) {
+    static String sanitize(String input) {
         return OneLine.of(input, MAX_LOGGED_LENGTH);
     }
 
-    private static DurableTaskInfo toInfo(TaskRecord task) {
+    private DurableTaskInfo toInfo(TaskRecord task) {
+        String taskKey = task.flow().key();
         return new DurableTaskInfo(
                 task.id(),
                 task.task(),
@@ -492,6 +520,9 @@ public final class DurableTaskOperations {
                 task.submittedAt(),
                 task.submittedBy(),
                 task.key(),
+                taskKey == null ? null : sanitize(taskKey),
+                task.flow().priority(),
+                manager.haltsKey(task),
                 task.dueAt(),
                 task.expiresAt(),
                 task.endedAt(),
@@ -503,7 +534,7 @@ public final class DurableTaskOperations {
                 task.failure() == null ? null : task.failure().message());
     }
 
-    private static DurableTaskDetail detail(TaskRecord task) {
+    private DurableTaskDetail toDetail(TaskRecord task) {
         return new DurableTaskDetail(
                 toInfo(task),
                 task.signature(),
@@ -523,7 +554,7 @@ public final class DurableTaskOperations {
                 .orElse(null));
     }
 
-    private static @Nullable Object mapStoreErrors(Supplier<? extends @Nullable Object> operation) {
+    static @Nullable Object mapStoreErrors(Supplier<? extends @Nullable Object> operation) {
         try {
             return operation.get();
         } catch (StoreUnavailableException e) {
@@ -534,13 +565,13 @@ public final class DurableTaskOperations {
     }
 
     @SuppressWarnings("unchecked")
-    private static WebEndpointResponse<Object> response(@Nullable Object result) {
+    static WebEndpointResponse<Object> response(@Nullable Object result) {
         return result instanceof WebEndpointResponse<?> response
                 ? (WebEndpointResponse<Object>) response
                 : new WebEndpointResponse<>(result, 200);
     }
 
-    private static WebEndpointResponse<Object> errorResponse(int status, String message) {
+    static WebEndpointResponse<Object> errorResponse(int status, String message) {
         return new WebEndpointResponse<>(new CommandResponse(message, null), status);
     }
 }

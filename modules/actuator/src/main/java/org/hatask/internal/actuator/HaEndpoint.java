@@ -46,8 +46,8 @@ public class HaEndpoint {
     }
 
     /**
-     * Returns one section, or null (404) if the section is unknown or absent. The sections {@code durable} and {@code
-     * schedules} are not part of the full report, because they query the store. The optional parameters apply only to
+     * Returns one section, or null (404) if the section is unknown or absent. The sections {@code durable}, {@code
+     * schedules} and {@code limits} are not part of the full report, because they query the store. The optional parameters apply only to
      * these sections.
      *
      * @param task selects the durable tasks of this name
@@ -68,6 +68,9 @@ public class HaEndpoint {
         }
         if (section.equals("schedules")) {
             return durable.schedules(limit);
+        }
+        if (section.equals("limits")) {
+            return durable.limits().overview();
         }
         if (section.equals("status")) {
             return status(reporter.status());
@@ -181,17 +184,20 @@ public class HaEndpoint {
     }
 
     /**
-     * Executes an operator command in the section {@code durable} ({@link DurableTaskOperations#command}) or {@code
-     * schedules} ({@link DurableTaskOperations#scheduleCommand}).
+     * Executes an operator command in the section {@code durable} ({@link DurableTaskOperations#command}), {@code
+     * schedules} ({@link DurableTaskOperations#scheduleCommand}) or {@code limits}.
      *
      * @param action {@code cancel}, {@code retry} or {@code dismiss} for one task or all tasks of a name; {@code
      *     pause} or {@code resume} for a name or a schedule; {@code run}, {@code change} or {@code restore} for a
-     *     schedule
+     *     schedule; {@code change} or {@code restore} for a limit
      * @param id the id of a durable task or of a schedule. The schedule that {@code @Scheduled} declares has no id
      * @param task the task name. Without an id, the command applies to all tasks of this name
      * @param state selects the tasks in these comma-separated states
      * @param cron the new expression for {@code change}, evaluated in {@code zone}
      * @param time the past time for which to {@code run} a schedule, such as {@code 2026-03-01T02:00:00Z}
+     * @param name the name of a limit
+     * @param concurrency the new concurrency of the limit
+     * @param rate the new rate of the limit, such as {@code 100/1m}
      */
     @WriteOperation
     public WebEndpointResponse<Object> sectionCommand(
@@ -203,10 +209,14 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String state,
             @org.springframework.lang.Nullable String cron,
             @org.springframework.lang.Nullable String zone,
-            @org.springframework.lang.Nullable String time) {
+            @org.springframework.lang.Nullable String time,
+            @org.springframework.lang.Nullable String name,
+            @org.springframework.lang.Nullable String concurrency,
+            @org.springframework.lang.Nullable String rate) {
         return switch (section) {
             case "durable" -> durable.command(nameOf(caller), action, id, task, state);
             case "schedules" -> durable.scheduleCommand(nameOf(caller), action, task, id, cron, zone, time);
+            case "limits" -> durable.limits().command(nameOf(caller), action, name, concurrency, rate);
             default -> new WebEndpointResponse<>(404);
         };
     }

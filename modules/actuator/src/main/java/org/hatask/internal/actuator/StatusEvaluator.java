@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.DurableStatus;
+import org.hatask.internal.durable.HaltedKeys;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.link.LinkProblem;
@@ -284,7 +285,11 @@ final class StatusEvaluator {
                                 outage.since(),
                                 "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost"));
         checkDurableRoles();
-        durable.failures()
+        durable.halted().forEach(this::reportHaltedKeys);
+        // The advice to dismiss does not apply to a name with halted keys.
+        durable.failures().stream()
+                .filter(failed -> durable.halted().stream()
+                        .noneMatch(halted -> halted.task().equals(failed.task())))
                 .forEach(failed -> warn(
                         Runbook.TASKS_FAILED,
                         null,
@@ -325,6 +330,33 @@ final class StatusEvaluator {
                     null,
                     "Add their key to ha.security.accepted-keys, or set ha.task-store.accept-unencrypted=true if your"
                             + " application stored them unencrypted");
+        }
+    }
+
+    private void reportHaltedKeys(HaltedKeys halted) {
+        for (HaltedKeys.HaltingTask task : halted.examples()) {
+            String key = task.key() == null ? "A key" : "Key '" + OneLine.of(task.key(), MAX_ERROR_LENGTH) + "'";
+            warn(
+                    Runbook.KEY_HALTED,
+                    null,
+                    key + " of task " + halted.task() + " is halted, because task "
+                            + OneLine.of(task.id(), MAX_ERROR_LENGTH)
+                            + " is " + (task.state() == null ? "quarantined" : task.state())
+                            + (task.error() == null ? "" : ": " + OneLine.of(task.error(), MAX_ERROR_LENGTH)),
+                    task.since(),
+                    task.state() == null
+                            ? "Repair or delete its record, as the log describes"
+                            : "Fix the cause and retry the task, or cancel it so that the key continues without it");
+        }
+        int more = halted.count() - halted.examples().size();
+        if (more > 0) {
+            warn(
+                    Runbook.KEY_HALTED,
+                    null,
+                    "Task " + halted.task() + " has about " + more + (halted.count() >= TaskFailures.CAP ? "+" : "")
+                            + " more halted " + (more == 1 ? "key" : "keys"),
+                    null,
+                    "Retry or cancel the failed and parked tasks of this name");
         }
     }
 

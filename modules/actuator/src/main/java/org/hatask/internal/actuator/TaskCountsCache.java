@@ -2,7 +2,6 @@ package org.hatask.internal.actuator;
 
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,28 +10,28 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The monitor of this object guards the state, so concurrent callers wait for the running query.
  */
-final class TaskCountsCache {
+final class TaskCountsCache<T> {
 
     private static final int TTL_FACTOR = 20;
 
-    private final Supplier<TaskCounts> store;
+    private final Supplier<T> store;
     private final LongSupplier nanoTime;
-    private @Nullable TaskCounts cachedCounts;
+    private @Nullable T cachedCounts;
     private long queryFinishedNanos;
     private long queryDurationNanos;
 
-    TaskCountsCache(Supplier<TaskCounts> store, LongSupplier nanoTime) {
+    TaskCountsCache(Supplier<T> store, LongSupplier nanoTime) {
         this.store = store;
         this.nanoTime = nanoTime;
     }
 
-    synchronized TaskCounts get() {
+    synchronized T get() {
         long start = nanoTime.getAsLong();
-        TaskCounts cached = cachedCounts;
+        T cached = cachedCounts;
         if (cached != null && start - queryFinishedNanos < TTL_FACTOR * queryDurationNanos) {
             return cached;
         }
-        TaskCounts fresh = store.get();
+        T fresh = store.get();
         queryFinishedNanos = nanoTime.getAsLong();
         queryDurationNanos = queryFinishedNanos - start;
         cachedCounts = fresh;

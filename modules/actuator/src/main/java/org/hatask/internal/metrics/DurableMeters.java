@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -15,11 +16,14 @@ import java.util.function.Supplier;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.DurableStatus;
+import org.hatask.internal.durable.HaltedKeys;
+import org.hatask.internal.durable.LimitStatus;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.event.EventListener;
 
@@ -30,7 +34,7 @@ import org.springframework.context.event.EventListener;
  */
 public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
-    private record Figures(TaskCounts counts, Map<String, Long> due) {}
+    private record Figures(TaskCounts counts, Map<String, Long> due, List<LimitStatus> limits) {}
 
     private final TaskManager manager;
     private final Supplier<MeterRegistry> registry;
@@ -51,10 +55,16 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         this.registry = registry;
         this.refreshExecutor = DaemonThreads.newSerialExecutor("ha-metrics-");
         this.refresher = new TaskCountsRefresher<>(
-                () -> manager.operatorReads().run("metrics", () -> new Figures(manager.counts(), manager.dueCounts())),
+                () -> manager.operatorReads().run("metrics", this::readFigures),
                 refreshInterval,
                 refreshExecutor,
                 System::nanoTime);
+    }
+
+    private Figures readFigures() {
+        TaskCounts counts = manager.counts();
+        Map<String, Long> due = manager.dueCounts();
+        return new Figures(counts, due, manager.limits().status(counts, due));
     }
 
     @Override
@@ -85,12 +95,9 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                 state -> gaugeValue(counts -> counts.byState().get(state)));
         TimeGauge.builder(
                         "ha.durable.oldest.due",
-                        () -> gaugeValue(counts -> {
-                            Duration due = counts.oldestDue(name -> true);
-                            return due == null ? 0 : due.toMillis() / 1e3;
-                        }),
+                        () -> gaugeValue(counts -> seconds(counts.oldestDue(task -> !manager.isLimited(task)))),
                         TimeUnit.SECONDS)
-                .description("Waiting time of the oldest due durable task; 0 if no task is due")
+                .description("Waiting time of the oldest due durable task without a limit; 0 if there is none")
                 .register(meters);
         for (String task : manager.ownNames()) {
             Gauge.builder("ha.durable.backlog", () -> refresher
@@ -101,6 +108,18 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                     .tag("task", task)
                     .register(meters);
         }
+        for (TaskLimit limit : manager.limits().own()) {
+            new LimitMeters(
+                            meters,
+                            limit,
+                            () -> refresher.counts().map(Figures::limits).orElse(List.of()))
+                    .register();
+        }
+        Gauge.builder("ha.durable.halted", () -> manager.haltedKeys().stream()
+                        .mapToInt(HaltedKeys::count)
+                        .sum())
+                .description("Tasks that halt an ordered key until an operator retries or cancels them")
+                .register(meters);
         Gauge.builder("ha.durable.unreadable", () -> gaugeValue(TaskCounts::unreadable))
                 .description("Records in the task store that cannot be read and were quarantined")
                 .register(meters);
@@ -115,12 +134,20 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                 .register(meters);
     }
 
-    /** Paused tasks do not count, because more nodes would not run them. */
+    /** Paused tasks and tasks that wait for a limit do not count, because more nodes would not run them. */
     private long backlog(Figures figures, String task) {
         DurableStatus status = manager.status();
         return status != null && status.paused().containsKey(task)
                 ? 0
-                : figures.due().getOrDefault(task, 0L);
+                : figures.limits().stream()
+                        .filter(limit -> limit.effective().tasks().contains(task))
+                        .mapToLong(LimitStatus::room)
+                        .reduce(figures.due().getOrDefault(task, 0L), Math::min);
+    }
+
+    /** Converts a duration to seconds, and null to 0. */
+    static double seconds(@Nullable Duration duration) {
+        return duration == null ? 0 : duration.toMillis() / 1e3;
     }
 
     private double gaugeValue(Function<TaskCounts, ? extends Number> value) {

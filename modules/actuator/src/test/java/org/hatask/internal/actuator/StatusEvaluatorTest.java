@@ -43,7 +43,7 @@ class StatusEvaluatorTest {
     private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
-    private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), 0);
+    private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -252,7 +252,13 @@ class StatusEvaluatorTest {
     @Test
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
         durable = new DurableStatus(
-                new TaskStoreOutage(NOON, "connection refused"), Map.of(), List.of(), List.of(), List.of(), 0);
+                new TaskStoreOutage(NOON, "connection refused"),
+                Map.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                0);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
@@ -270,6 +276,7 @@ class StatusEvaluatorTest {
                 null,
                 Map.of("desk.confirm", 300L),
                 List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
+                List.of(),
                 List.of(),
                 List.of(),
                 0);
@@ -345,7 +352,8 @@ class StatusEvaluatorTest {
         for (int time = 0; time < 2; time++) {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
-                durable = new DurableStatus(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), 0);
+                durable =
+                        new DurableStatus(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), 0);
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

@@ -13,7 +13,7 @@ class TaskCountsCacheTest {
 
     private final AtomicLong now = new AtomicLong();
     private final AtomicInteger counted = new AtomicInteger();
-    private final TaskCountsCache counts = new TaskCountsCache(
+    private final TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(
             () -> {
                 counted.incrementAndGet();
                 now.addAndGet(Duration.ofSeconds(2).toNanos());

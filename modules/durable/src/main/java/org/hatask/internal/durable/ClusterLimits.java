@@ -11,9 +11,11 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.LimitOverride;
 import org.hatask.spi.Rate;
+import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskLimit;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
@@ -166,5 +168,82 @@ public final class ClusterLimits {
     boolean isOrdered(String task) {
         return declared().stream()
                 .anyMatch(limit -> limit.ordered() && limit.tasks().contains(task));
+    }
+
+    /** Returns whether any member declares a limit for the tasks of this name. */
+    boolean isLimited(String task) {
+        return declared().stream().anyMatch(limit -> limit.tasks().contains(task));
+    }
+
+    /** Returns the names of the tasks that any member keeps in order. */
+    List<String> orderedNames() {
+        return declared().stream()
+                .filter(TaskLimit::ordered)
+                .flatMap(limit -> limit.tasks().stream())
+                .distinct()
+                .toList();
+    }
+
+    // Operators
+
+    /** Returns the limits as this node declares them. */
+    public List<TaskLimit> own() {
+        return registry.limits();
+    }
+
+    /** Combines the limits with the given counts of the store. Does not read the store. */
+    public List<LimitStatus> status(TaskCounts counts, Map<String, Long> dueCounts) {
+        return declared().stream()
+                .map(limit -> new LimitStatus(
+                        limit,
+                        withOverrides(List.of(limit)).get(0),
+                        overrideOf(limit.name()).isPresent(),
+                        view.get().members().stream().anyMatch(node -> disagrees(node, limit)),
+                        limit.tasks().stream()
+                                .flatMap(task -> counts.byTask().getOrDefault(task, Map.of()).entrySet().stream())
+                                .filter(count -> count.getKey().isHeld())
+                                .mapToLong(Map.Entry::getValue)
+                                .sum(),
+                        limit.tasks().stream()
+                                .mapToLong(task -> dueCounts.getOrDefault(task, 0L))
+                                .sum(),
+                        counts.oldestDue(limit.tasks()::contains)))
+                .toList();
+    }
+
+    private static boolean disagrees(Node node, TaskLimit merged) {
+        Optional<TaskLimit> own = node.limits().stream()
+                .filter(limit -> limit.name().equals(merged.name()))
+                .findFirst();
+        Set<String> limited = own.map(TaskLimit::tasks).orElse(Set.of());
+        Map<String, Integer> tasks = Objects.requireNonNullElse(node.tasks(), Map.of());
+        return merged.tasks().stream().anyMatch(task -> tasks.containsKey(task) && !limited.contains(task))
+                || own.filter(limit -> !limit.equals(new TaskLimit(
+                                merged.name(),
+                                limited,
+                                merged.concurrency(),
+                                merged.rate(),
+                                merged.perKey(),
+                                merged.ordered())))
+                        .isPresent();
+    }
+
+    /** Reads the operators' values for the limits that no member declares, ordered by name. */
+    public Map<String, LimitOverride> unusedOverrides() {
+        Map<String, LimitOverride> unused = new TreeMap<>(store.limitOverrides());
+        declared().forEach(limit -> registry.names(limit.name()).forEach(unused::remove));
+        declared().forEach(limit -> unused.remove(limit.name()));
+        return unused;
+    }
+
+    /** Stores the given values of an operator, and keeps an earlier value for a null component. Returns the stored values. */
+    public LimitOverride change(String name, LimitOverride values) {
+        readOverrides();
+        LimitOverride earlier = overrideOf(name).orElse(values);
+        LimitOverride combined = new LimitOverride(
+                values.concurrency() != null ? values.concurrency() : earlier.concurrency(),
+                values.rate() != null ? values.rate() : earlier.rate());
+        override(name, combined);
+        return combined;
     }
 }

@@ -141,13 +141,14 @@ final class DurableRuntime {
         supervisionJob.runSoon();
     }
 
-    DurableStatus status(List<TaskFailures> failures) {
+    DurableStatus status(List<TaskFailures> failures, List<HaltedKeys> halted) {
         return new DurableStatus(
                 storeMonitor.outage(),
                 backlog.paused(),
                 backlog.unrunnable(),
                 longRuns.longRuns(),
                 failures,
+                halted,
                 backlog.withoutKey());
     }
 

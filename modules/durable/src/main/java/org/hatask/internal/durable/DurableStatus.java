@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param unrunnable the waiting tasks that no node can execute; empty unless this node is the master
  * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
+ * @param halted the halted keys of ordered tasks, by task name
  * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
  */
 public record DurableStatus(
@@ -20,4 +21,5 @@ public record DurableStatus(
         List<UnrunnableTasks> unrunnable,
         List<LongRunDetector.LongRun> longRuns,
         List<TaskFailures> failures,
+        List<HaltedKeys> halted,
         long withoutKey) {}

@@ -25,6 +25,7 @@ final class FailureCache {
 
     private final Map<String, TaskFailures> failuresWithoutRecord = new ConcurrentHashMap<>();
     private volatile List<TaskFailures> storedFailures = List.of();
+    private volatile List<HaltedKeys> haltedKeys = List.of();
 
     /** The message of the newest failure of each name, so that its record is read only once. */
     private Map<FailedRun, String> errorsByRun = Map.of();
@@ -34,7 +35,12 @@ final class FailureCache {
                 .toList();
     }
 
-    synchronized void refresh(TaskStore store) {
+    List<HaltedKeys> haltedKeys() {
+        return haltedKeys;
+    }
+
+    /** @param orderedNames the names of the tasks whose failures halt their keys */
+    synchronized void refresh(TaskStore store, List<String> orderedNames) {
         Map<String, List<FailedRun>> byTask = store.failedRuns(TaskFailures.CAP).stream()
                 .sorted(FailedRun.OLDEST)
                 .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
@@ -46,6 +52,9 @@ final class FailureCache {
             newErrors.put(newest, error);
             found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error));
         });
+        haltedKeys = orderedNames.stream()
+                .flatMap(task -> HaltedKeys.find(store, task, byTask.getOrDefault(task, List.of())).stream())
+                .toList();
         errorsByRun = newErrors;
         storedFailures = List.copyOf(found);
     }

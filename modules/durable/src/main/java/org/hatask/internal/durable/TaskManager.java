@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.hatask.HaException;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
@@ -276,15 +277,27 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     public record BulkResult(int changed, boolean more) {}
 
     /**
-     * Cancels unfinished tasks of this name. Skips those whose cancellation was already requested.
+     * Cancels tasks of this name. Skips those whose cancellation was already requested, and those whose failure was dismissed.
      *
-     * @param states the states of the tasks to cancel; must not contain a final state
+     * @param states the states of the tasks to cancel; must not contain a final state other than FAILED
      * @param atMost the maximum number of tasks to change
      */
     public BulkResult cancelAll(String task, Set<TaskState> states, int atMost) {
         Function<TaskRecord, Optional<TaskRecord>> step = record ->
                 record.cancelRequested() ? Optional.empty() : Optional.of(Transitions.cancel(record, store().now()));
-        return changeAll(task, states, atMost, step);
+        Set<TaskState> unfinished =
+                states.stream().filter(state -> !state.isFinal()).collect(Collectors.toSet());
+        BulkResult result = unfinished.isEmpty() ? new BulkResult(0, false) : changeAll(task, unfinished, atMost, step);
+        if (!states.contains(TaskState.FAILED) || result.changed() == atMost) {
+            return new BulkResult(result.changed(), result.more() || states.contains(TaskState.FAILED));
+        }
+        BulkResult failed = changeFailedRuns(task, atMost - result.changed(), record -> {
+            if (record.state() != TaskState.FAILED) {
+                throw new IllegalTransitionException("Task " + record + " is not FAILED");
+            }
+            return Transitions.cancel(record, store().now());
+        });
+        return new BulkResult(result.changed() + failed.changed(), result.more() || failed.more());
     }
 
     /**
@@ -302,8 +315,14 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return failures.failures();
     }
 
+    /** Returns the halted keys of the last refresh, without reading the store. */
+    public List<HaltedKeys> haltedKeys() {
+        return failures.haltedKeys();
+    }
+
     void refreshFailures() {
-        failures.refresh(store());
+        failures.refresh(
+                store(), runtime.map(current -> current.limits.orderedNames()).orElse(List.of()));
     }
 
     /** Records the outcome of a run that Spring's scheduler started. A null error means success, and resolves an earlier failure. */
@@ -333,28 +352,55 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /**
      * Dismisses the unresolved failure of one task or schedule.
      *
-     * @return the changed task; empty if the task does not exist or has no unresolved failure
+     * @return the changed task; empty if the task does not exist, has no unresolved failure, or {@linkplain #haltsKey halts its key}
      */
     public Optional<TaskRecord> dismiss(String taskId) {
-        Optional<TaskRecord> dismissed = change(taskId, Transitions::dismissFailure);
+        Optional<TaskRecord> dismissed = change(taskId, this::dismissUnlessHalting);
         refreshFailures();
         return dismissed;
     }
 
-    /** Dismisses the oldest unresolved failures of the tasks and schedules of this name. */
+    /** Returns whether tasks of this name may wait for a limit instead of a node. */
+    public boolean isLimited(String task) {
+        return runtime.filter(current -> current.limits.isLimited(task)).isPresent();
+    }
+
+    /** Returns whether the later tasks of this task's key wait until an operator retries or cancels the task. */
+    public boolean haltsKey(TaskRecord task) {
+        return HaltedKeys.halts(task)
+                && runtime.filter(current -> current.limits.isOrdered(task.task()))
+                        .isPresent();
+    }
+
+    /** A dismissal would let the key skip a failed task unnoticed, or hide a parked task that still halts the key. */
+    private TaskRecord dismissUnlessHalting(TaskRecord task) {
+        if (haltsKey(task)) {
+            throw new IllegalTransitionException("Task " + task + " halts its key");
+        }
+        return Transitions.dismissFailure(task);
+    }
+
+    /** Dismisses the oldest unresolved failures of the tasks and schedules of this name, except those that halt a key. */
     public BulkResult dismissAll(String task, int atMost) {
         int dismissed = failures.recordOutcome(task, null) ? 1 : 0;
         if (!isRunning()) {
             return new BulkResult(dismissed, false);
         }
+        BulkResult stored = changeFailedRuns(task, atMost, this::dismissUnlessHalting);
+        return new BulkResult(dismissed + stored.changed(), stored.more());
+    }
+
+    /** Changes the tasks with the oldest unresolved failures, without reading the many FAILED tasks that may have been dismissed. */
+    private BulkResult changeFailedRuns(String task, int atMost, UnaryOperator<TaskRecord> step) {
         List<FailedRun> runs = store().failedRuns(atMost).stream()
                 .filter(run -> namesOf(task).contains(run.task()))
                 .toList();
+        int changed = 0;
         for (FailedRun run : runs) {
-            dismissed += change(run.id(), Transitions::dismissFailure).isPresent() ? 1 : 0;
+            changed += change(run.id(), step).isPresent() ? 1 : 0;
         }
         refreshFailures();
-        return new BulkResult(dismissed, runs.size() >= atMost);
+        return new BulkResult(changed, changed > 0 && runs.size() >= atMost);
     }
 
     private BulkResult changeAll(
@@ -427,8 +473,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed. */
     public @Nullable DurableStatus status() {
         List<TaskFailures> failed = failures();
-        return runtime.map(current -> current.status(failed))
-                .orElse(failed.isEmpty() ? null : new DurableStatus(null, Map.of(), List.of(), List.of(), failed, 0));
+        return runtime.map(current -> current.status(failed, haltedKeys()))
+                .orElse(
+                        failed.isEmpty()
+                                ? null
+                                : new DurableStatus(null, Map.of(), List.of(), List.of(), failed, List.of(), 0));
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */

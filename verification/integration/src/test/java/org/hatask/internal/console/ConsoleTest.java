@@ -28,6 +28,7 @@ import org.hatask.HaCluster;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
+import org.hatask.Limit;
 import org.hatask.OnNetty;
 import org.hatask.Retry;
 import org.hatask.Role;
@@ -132,6 +133,25 @@ class ConsoleTest {
     @WithoutLogin
     @Import(Desk.class)
     static class Application {}
+
+    @Component("ledger")
+    static class Ledger {
+
+        @HaTask(
+                delivery = Delivery.DURABLE,
+                priority = 3,
+                limit = @Limit(name = "books", concurrency = 2, ordered = true))
+        public void apply(@TaskKey String account, int amount) {
+            if (amount < 0) {
+                throw new IllegalStateException("the account is empty");
+            }
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(Ledger.class)
+    static class Limited {}
 
     /** The same application on the other web stack. */
     @Configuration(proxyBeanMethods = false)
@@ -468,6 +488,36 @@ class ConsoleTest {
         browser.click("[data-filter=RUNNING]");
         order("cancel", running);
         await().until(() -> durable.find(running).orElseThrow().state() == TaskState.CANCELLED);
+    }
+
+    @Test
+    void aLimitIsChangedAndRestoredAndAHaltedKeyIsReleased() throws Exception {
+        // The ZooKeeper store of the other nodes has no limits.
+        HaTasks durable = nodes.start(Limited.class, "limited", "ha.cluster=limited", "ha.task-store.type=memory")
+                .getBean(HaTasks.class);
+        try {
+            String failed = durable.submit("ledger.apply", "<b>acc</b>", -1).id();
+            String next = durable.submit("ledger.apply", "<b>acc</b>", 1).id();
+            open("limited");
+            awaitConcern("Key '<b>acc</b>' of task ledger.apply is halted");
+            browser.awaitText("#durable-body", "key <b>acc</b>", "priority 3", "halts its key");
+            browser.awaitText("#limits-body", "books", "ledger.apply", "2 at a time, each key in order");
+            browser.awaitText("#limits-body [data-label=Waiting]", "1");
+
+            browser.click("[data-key=change-books-concurrency]");
+            browser.evaluate("document.querySelector('#confirm-why input').value = '5'");
+            browser.click("#confirm-yes");
+            browser.awaitText("#limits-body", "5 at a time", "overridden; the application declares 2 at a time");
+            judge("limits");
+            order("restore", "books");
+            browser.awaitTrue("!document.getElementById('limits-body').innerText.includes('overridden')");
+
+            order("cancel", failed);
+            await().until(() -> durable.find(next).orElseThrow().state() == TaskState.SUCCEEDED);
+            awaitLevel("OK");
+        } finally {
+            nodes.stop("limited");
+        }
     }
 
     @Test

@@ -383,6 +383,7 @@ class MetricsTest {
         expressions.addAll(Documented.dashboardExpressions());
         List<Documented.Selector> selectors = expressions.stream()
                 .flatMap(expression -> Documented.selectors(expression).stream())
+                .filter(selector -> !selector.name().startsWith("ha_limit_"))
                 .toList();
         Scrape scrape = scrape("n1");
         assertThat(expressions).hasSizeGreaterThan(40).allSatisfy(expression -> assertThat(
@@ -413,7 +414,10 @@ class MetricsTest {
     void thePageNamesEveryMeterAndNoOther() throws Exception {
         provokeEverything();
 
-        assertThat(Documented.meters()).isEqualTo(meters());
+        // The ZooKeeper store has no limits, so LimitsEndpointTest checks their meters.
+        assertThat(Documented.meters())
+                .filteredOn(name -> !name.startsWith("ha.limit."))
+                .hasSameElementsAs(meters());
     }
 
     /** Returns the meter names as registered in the application. */

@@ -23,7 +23,7 @@ let report = null;
 let receivedAt = null;
 let clockOffset = 0;
 let problem = null;
-const store = { overview: null, schedules: null, problem: null, filter: views.OPEN_OR_FAILED, page: '', polledAt: 0, polling: false };
+const store = { overview: null, schedules: null, limits: null, problem: null, filter: views.OPEN_OR_FAILED, page: '', polledAt: 0, polling: false };
 
 /** Ends the pause between two polls. */
 let wake = () => {};
@@ -57,7 +57,8 @@ async function pollStore() {
     // Send the requests sequentially, so that a page never has two open requests to the store.
     const overview = await read(`/durable?${query}`);
     const schedules = await read(`/schedules?limit=${SCHEDULES}`);
-    answer = { overview, schedules, problem: null };
+    const limits = await read('/limits');
+    answer = { overview, schedules, limits, problem: null };
   } catch (error) {
     answer = { problem: error.message };
   }
@@ -157,6 +158,8 @@ function renderStore(now) {
   if (store.overview) {
     show($('durable-body'), views.durable({ ...store, commands, now }));
   }
+  $('limits-section').hidden = !store.limits?.limits.length;
+  show($('limits-body'), views.limits({ ...store.limits, commands }));
   const planned = store.schedules?.schedules ?? [];
   $('schedules-section').hidden = planned.length === 0;
   show($('schedules-note'), planned.length === SCHEDULES ? `the first ${SCHEDULES}` : '');
@@ -170,7 +173,7 @@ const MEANING = {
   demote: node => `${node} stops being master${report.topology === 'cluster' ? ', and another node is elected' : ', and there is no master until a node is promoted'}.`,
   drain: node => `${node} gets no tasks, is never master and is not ready, even after a restart, until it is resumed.`,
   resume: subject => `${subject} can run tasks again.`,
-  cancel: () => 'A running attempt is asked to stop. The task is not executed again.',
+  cancel: () => 'A running attempt is asked to stop. The task is not executed again. If the task halts an ordered key, the later tasks of the key continue.',
   retry: () => 'The task is executed again, with its full number of attempts.',
   dismiss: () => 'The status stops reporting the failures so far. Nothing is run again.',
 };
@@ -200,6 +203,11 @@ const MEANING_OF_SCHEDULE = {
   restore: () => 'The schedule uses the timing that the application declares.',
 };
 
+const INPUT_OF_LIMIT = {
+  concurrency: 'Tasks at a time, at least 1',
+  rate: 'Starts per period, such as 100/1m',
+};
+
 /**
  * Shows the confirmation dialog. Returns the user's input, or null if the user declines.
  * @param inputLabel the label of the optional text field, or null to hide the field
@@ -224,7 +232,11 @@ async function confirmed(action, subject, meaning, inputLabel, nodes = []) {
   return dialog.returnValue === 'yes' ? { text: reason.querySelector('input').value.trim() || null, node: node.querySelector('select').value } : null;
 }
 
-async function act({ action, node, task, schedule, name, group }) {
+async function act({ action, node, task, schedule, name, group, limit, field }) {
+  if (limit) {
+    await actOnLimit(limit, action, field);
+    return;
+  }
   if (group) {
     await actFor(group, action);
     return;
@@ -250,6 +262,16 @@ async function actFor(name, action) {
   if (yes) {
     const epoch = action === 'promote' || action === 'demote' ? group.masters[0]?.epoch : null;
     await submit(`${action} ${yes.node} for ${name}`, '', { action, node: yes.node, group: name, why: yes.text, epoch });
+  }
+}
+
+/** Confirms and sends a command for a limit. `field` names the value to change. */
+async function actOnLimit(name, action, field) {
+  const yes = await confirmed(action, `the limit ${name}`, () => (field
+    ? `This ${field} overrides the declared one in the whole cluster, also after restarts. Running tasks continue.`
+    : 'The limit uses the values that the application declares.'), INPUT_OF_LIMIT[field]);
+  if (yes) {
+    await submit(`${action} ${name}`, '/limits', { action, name, ...(field && { [field]: yes.text }) });
   }
 }
 

@@ -305,8 +305,10 @@ export function durable({ overview, filter, page, commands, now }) {
     ...states.filter(([state, count]) => count > 0 || filter === state).map(([state]) => [state, state, total([state])]),
   ];
   const rows = overview.tasks.map(task => h('tr', { 'data-key': task.id },
-    h('th', { scope: 'row' }, task.task, h('small', { class: 'id' }, task.id)),
-    cell('State', badge(tone(task.state), task.state)),
+    h('th', { scope: 'row' }, task.task, h('small', { class: 'id' }, task.id),
+      task.taskKey !== undefined && h('small', { class: 'id' }, `key ${task.taskKey}`),
+      task.priority !== 0 && h('small', null, `priority ${task.priority}`)),
+    cell('State', badge(tone(task.state), task.state), task.haltsKey && h('small', { class: 'failed' }, 'halts its key')),
     cell('Submitted', `${moment(Date.parse(task.submittedAt), now)} by ${task.submittedBy}`),
     cell('Node', task.node ?? unknown('none')),
     cell('Attempts', task.attempts > task.maxAttempts ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`),
@@ -359,10 +361,37 @@ function tone(state) {
 function taskActions(task) {
   const over = ['SUCCEEDED', 'FAILED', 'CANCELLED'].includes(task.state);
   return [
-    !over && button('cancel', 'Cancel', { task: task.id, name: task.task }),
+    (!over || task.haltsKey) && button('cancel', 'Cancel', { task: task.id, name: task.task }),
     ['FAILED', 'PARKED'].includes(task.state) && button('retry', 'Retry', { task: task.id, name: task.task }),
-    Boolean(task.failedAt) && button('dismiss', 'Dismiss', { task: task.id, name: task.task }),
+    Boolean(task.failedAt) && !task.haltsKey && button('dismiss', 'Dismiss', { task: task.id, name: task.task }),
   ];
+}
+
+// ---- Limits
+
+export function limits({ limits: all = [], countCap, commands }) {
+  const count = tasks => number(tasks) + (tasks >= countCap ? '+' : '');
+  return all.length === 0 ? null : folded('Limits', ['Limit', 'Allows', '#Running', '#Waiting', '#Oldest', commands && 'Commands'], all.map(limit => {
+    const { name, declared, effective } = limit;
+    const change = (field, text) => button('change', text, { limit: name, field, name });
+    return h('tr', { 'data-key': `limit-${name}-${limit.perKey}` },
+      h('th', { scope: 'row' }, name, h('small', null, limit.tasks.join(', '))),
+      cell('Allows', allowed(effective, limit),
+        !declared ? h('small', { class: 'failed' }, 'overridden, but no running node declares this limit')
+          : limit.overridden && h('small', null, `overridden; the application declares ${allowed(declared, limit)}`),
+        limit.nodesDisagree && h('small', { class: 'failed' }, 'the nodes declare different values; the strictest apply')),
+      cell('Running', count(limit.running)),
+      cell('Waiting', count(limit.waiting)),
+      cell('Oldest', limit.oldestDue ? duration(isoMillis(limit.oldestDue) ?? 0) : unknown()),
+      commands && h('td', { class: 'actions', 'data-key': 'actions' },
+        declared && [change('concurrency', 'Change concurrency'), change('rate', 'Change rate')],
+        limit.overridden && button('restore', 'Restore', { limit: name, name })));
+  }), ROWS_SHOWN, 'more');
+}
+
+function allowed({ concurrency, rate: starts }, { perKey, ordered }) {
+  const scope = perKey ? ' per key' : '';
+  return [concurrency && `${number(concurrency)} at a time${scope}`, starts && `rate ${starts}${scope}`, ordered && 'each key in order'].filter(Boolean).join(', ');
 }
 
 // ---- Schedules
@@ -434,8 +463,8 @@ function table(caption, columns, rows) {
 }
 
 /** On a phone, these columns get their own line. */
-const LONG = new Set(['Reason', 'Cause', 'Masters', 'Message', 'Submitted']);
-const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Gap before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took']);
+const LONG = new Set(['Reason', 'Cause', 'Masters', 'Message', 'Submitted', 'Allows']);
+const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Gap before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took', 'Oldest']);
 
 function cell(label, ...content) {
   return h('td', { 'data-label': label, class: FIGURES.has(label) ? 'figure' : LONG.has(label) ? 'long' : null }, h('div', null, content));
@@ -458,7 +487,8 @@ function meter(part, kind) {
 function button(action, text, data) {
   const about = data.node ?? data.name ?? `a node for ${data.group}`;
   return h('button', {
-    type: 'button', 'data-key': [action, data.node ?? data.task ?? data.name ?? data.group, data.schedule].filter(part => part !== undefined).join('-'), 'data-action': action, 'data-node': data.node,
-    'data-task': data.task, 'data-schedule': data.schedule, 'data-name': data.name, 'data-group': data.group, 'aria-label': `${text} ${about}`,
+    type: 'button', 'data-key': [action, data.node ?? data.task ?? data.name ?? data.group, data.schedule, data.field].filter(part => part !== undefined).join('-'), 'data-action': action, 'data-node': data.node,
+    'data-task': data.task, 'data-schedule': data.schedule, 'data-name': data.name, 'data-group': data.group, 'data-limit': data.limit, 'data-field': data.field,
+    'aria-label': `${text} ${about}`,
   }, text);
 }

@@ -488,6 +488,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     }
 
     @Override
+    public List<String> quarantined(String task, int atMost) {
+        return queries.quarantined(task, atMost);
+    }
+
+    @Override
     public int prune(Instant endedBefore, int atMost) {
         return history.prune(endedBefore, atMost);
     }

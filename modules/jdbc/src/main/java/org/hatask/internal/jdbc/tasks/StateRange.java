@@ -38,10 +38,13 @@ record StateRange(
     static final List<StateRange> SCHEDULES =
             List.of(SCHEDULE_PENDING, SCHEDULE_RETRY_WAIT, new StateRange(false, HELD, null, "recurrence IS NOT NULL"));
 
+    /** The ranges that contain the quarantined rows. */
+    static final List<StateRange> UNKNOWN_RANGES =
+            List.of(new StateRange(false, "UNKNOWN", null, null), new StateRange(true, "UNKNOWN", null, null));
+
     /** The ranges that are counted: all rows, including corrupt ones, except schedules between two runs. */
     static final List<StateRange> COUNTED_RANGES = Stream.concat(
-                    of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)),
-                    Stream.of(false, true).map(inHistory -> new StateRange(inHistory, "UNKNOWN", null, null)))
+                    of(Set.of()).stream().filter(range -> !range.equals(SCHEDULE_PENDING)), UNKNOWN_RANGES.stream())
             .toList();
 
     /** Returns a query for the newest rows of this range, with the parameters {@code task} and {@code atMost}. */

@@ -131,6 +131,12 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return "SELECT state, COUNT(*) FROM (" + range.newest(state, "") + ") c GROUP BY state";
     });
 
+    /** Omits the corrupt rows of tasks that need neither a run nor an operator's decision. */
+    private static final String QUARANTINED = "SELECT id FROM ("
+            + StateRange.unionAll(StateRange.UNKNOWN_RANGES, range -> range.newest("id, state, failed_at", ""))
+            + ") q WHERE failed_at IS NOT NULL OR state NOT IN ('UNREADABLE:SUCCEEDED', 'UNREADABLE:FAILED', 'UNREADABLE:CANCELLED')"
+            + " ORDER BY id";
+
     private static final String BEFORE_POSITION = """
             AND submitted_at <= :time
             {postgresql AND (submitted_at, id) < (:time, :id)}
@@ -284,6 +290,14 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 parameters,
                 row -> new FailedRun(
                         row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3)))));
+    }
+
+    List<String> quarantined(String task, int atMost) {
+        return connections
+                .query(QUARANTINED, Map.of("task", task, "atMost", MAX_SKIPPED), row -> row.getString("id"))
+                .stream()
+                .limit(atMost)
+                .toList();
     }
 
     List<TaskRecord> list(TaskQuery query) {

@@ -879,6 +879,17 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
+    void quarantinedTasksAreListedUnlessTheyHaveEndedWithoutAFailure() {
+        TaskRecord waiting = submit(task("mail").build(newest));
+        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", waiting);
+        corrupt("ha_task", "state = 'UNREADABLE:SUCCEEDED'", submit(task("mail").build(newest)));
+        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", submit(task("fax").build(newest)));
+        submit(task("mail").build(newest));
+
+        assertThat(newest.quarantined("mail", 10)).containsExactly(waiting.id());
+    }
+
+    @Test
     void corruptRowsDoNotShortenAPage() {
         List<TaskRecord> tasks = newest.submit(IntStream.range(0, 6)
                 .mapToObj(
