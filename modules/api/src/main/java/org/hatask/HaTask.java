@@ -76,7 +76,7 @@ public @interface HaTask {
     String[] formerNames() default {};
 
     /**
-     * Selects the nodes that may execute the task. The default is every node.
+     * Selects the nodes that may execute the task. By default, any one node executes a call. With {@link Role#ALL}, every member does.
      *
      * <pre>
      * &#64;HaTask(role = Role.MASTER)

@@ -12,6 +12,9 @@ public enum Role {
     WORKER,
     /** Any one node. This value is for tasks only; a node is always {@link #MASTER} or {@link #WORKER}. */
     ANY,
-    /** Every node: one call runs the method once on each member. This value is for direct {@code void} tasks only. */
+    /**
+     * Every node: one call runs the method once on each member, in parallel, and returns when all members have answered. If some members
+     * fail, the call throws {@link AllNodesException}. This value is for direct {@code void} tasks only.
+     */
     ALL
 }

@@ -48,6 +48,9 @@ class ColdStandbyClusterTest {
 
     private static final Set<String> TICKS = ConcurrentHashMap.newKeySet();
 
+    /** The beans and nodes on which a task for all nodes has run. */
+    private static final Set<String> CLEARED = ConcurrentHashMap.newKeySet();
+
     private static int running(String node) {
         return RUNNING.computeIfAbsent(node, id -> new AtomicInteger()).get();
     }
@@ -107,6 +110,11 @@ class ColdStandbyClusterTest {
             TICKS.add(cluster.self().id() + " " + TaskContext.current().epoch().orElseThrow());
         }
 
+        @HaTask(role = Role.ALL)
+        public void clear() {
+            CLEARED.add("desk " + cluster.self().id());
+        }
+
         public String plain() {
             return cluster.self().id();
         }
@@ -119,6 +127,11 @@ class ColdStandbyClusterTest {
 
         Everywhere(HaCluster cluster) {
             this.cluster = cluster;
+        }
+
+        @HaTask(role = Role.ALL)
+        public void clear() {
+            CLEARED.add("everywhere " + cluster.self().id());
         }
 
         @HaTask
@@ -171,6 +184,10 @@ class ColdStandbyClusterTest {
             assertThat(nodes.node(caller).bean(Everywhere.class).where()).isEqualTo(id + " " + epoch);
         }
         await().until(() -> TICKS.contains(id + " " + epoch));
+        CLEARED.clear();
+        nodes.node(other).bean(Desk.class).clear();
+        nodes.node(id).bean(Everywhere.class).clear();
+        assertThat(CLEARED).containsExactlyInAnyOrder("desk " + id, "everywhere n1", "everywhere n2");
     }
 
     @Test

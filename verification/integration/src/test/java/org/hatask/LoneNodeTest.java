@@ -48,6 +48,8 @@ class LoneNodeTest {
         private final AtomicInteger ticks = new AtomicInteger();
         private final List<String> refilled = new CopyOnWriteArrayList<>();
 
+        private final List<String> announced = new CopyOnWriteArrayList<>();
+
         Shop(HaCluster cluster) {
             this.cluster = cluster;
         }
@@ -55,6 +57,15 @@ class LoneNodeTest {
         @HaTask(role = Role.MASTER)
         public boolean lead() {
             return cluster.isMaster();
+        }
+
+        @HaTask(role = Role.ALL)
+        public void announce(String article) {
+            announced.add(article);
+        }
+
+        List<String> announced() {
+            return announced;
         }
 
         @HaTask(role = Role.WORKER)
@@ -126,6 +137,8 @@ class LoneNodeTest {
             assertThat(cluster.isMaster()).isTrue();
             assertThat(cluster.members()).containsExactly(cluster.self());
             assertThat(shop.lead()).isTrue();
+            shop.announce("tea");
+            assertThat(shop.announced()).containsExactly("tea");
             List<String> articles = new ArrayList<>(List.of("tea"));
             assertThat(shop.pack(articles)).containsExactly("tea", "packed");
             assertThat(articles).as("a copy was changed").containsExactly("tea");

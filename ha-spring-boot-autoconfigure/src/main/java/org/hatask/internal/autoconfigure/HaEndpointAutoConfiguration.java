@@ -104,10 +104,7 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     RecentEvents haRecentEvents(ClusterState cluster, LinkTransport transport) {
-        RecentEvents events = new RecentEvents(
-                node -> transport.links().stream()
-                        .anyMatch(link -> link.leaving() && link.incarnation().equals(node.incarnation())),
-                Clock.systemUTC());
+        RecentEvents events = new RecentEvents(transport::isLeaving, Clock.systemUTC());
         cluster.addListener(events);
         return events;
     }

@@ -171,11 +171,11 @@ public record HaProperties(
     }
 
     /**
-     * Returns the effective role of a task. With primary-backup, the master executes every task. A standalone node is
-     * always master and has no workers, so WORKER becomes ANY.
+     * Returns the effective role of a task. With primary-backup, the master executes every task except ALL tasks. A
+     * standalone node is always master and has no workers, so WORKER becomes ANY.
      */
     Role role(Role declared) {
-        if (topology == Topology.PRIMARY_BACKUP) {
+        if (topology == Topology.PRIMARY_BACKUP && declared != Role.ALL) {
             return Role.MASTER;
         }
         return enabled || declared != Role.WORKER ? declared : Role.ANY;
@@ -237,7 +237,7 @@ public record HaProperties(
      * @param scheme http or https: how other nodes connect to this node, if a proxy in front of the node terminates
      *     TLS. Defaults to the scheme of the web server
      * @param masterEligible whether this node may become master
-     * @param acceptsTasks whether this node executes tasks. If false, the node only calls tasks on other nodes
+     * @param acceptsTasks whether this node executes tasks. If false, the node executes only tasks with the role ALL
      * @param weight share of the work relative to other nodes, at least 1. Used by the strategies weighted and
      *     consistent-hash
      * @param zone location of the node, such as a data center. Calls prefer nodes in the caller's zone

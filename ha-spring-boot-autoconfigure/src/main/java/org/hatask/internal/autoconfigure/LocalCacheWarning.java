@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
@@ -65,6 +66,9 @@ final class LocalCacheWarning implements BeanPostProcessor {
     private final Set<List<Object>> checkedMethods = ConcurrentHashMap.newKeySet();
     private final Set<List<String>> reportedCaches = ConcurrentHashMap.newKeySet();
 
+    /** The tasks with the role {@code ALL}, whose evictions reach every node. */
+    private final Set<String> tasksOfAllNodes = ConcurrentHashMap.newKeySet();
+
     LocalCacheWarning(ConfigurableListableBeanFactory beans, Predicate<Object> hasTasks) {
         this.beans = beans;
         this.hasTasks = hasTasks;
@@ -118,6 +122,7 @@ final class LocalCacheWarning implements BeanPostProcessor {
 
     /** Checks the tasks' own methods, so that the warning appears at startup and on nodes that execute no tasks. */
     void checkTasks(TaskRegistry tasks) {
+        tasks.all().stream().filter(task -> task.role() == Role.ALL).forEach(task -> tasksOfAllNodes.add(task.name()));
         for (TaskDefinition task : tasks.all()) {
             // The singleton of a repository or a mapper is a FactoryBean, whose product has the advice.
             if (beans.containsSingleton(task.beanName()) && beans.getBean(task.beanName()) instanceof Advised advised) {
@@ -152,11 +157,12 @@ final class LocalCacheWarning implements BeanPostProcessor {
             // The cache advice itself fails in the same way, and reports the problem to the caller.
             log.debug("The caches of {} cannot be resolved", method, e);
         }
-        if (!names.isEmpty()) {
+        if (!names.isEmpty() && !tasksOfAllNodes.contains(task)) {
             log.warn(
                     "Task {} uses the in-process cache {} in {}.{}. Each node has its own entries, and an eviction"
                             + " reaches only one node, so calls may return stale values. Use a distributed cache such as Redis or"
-                            + " Hazelcast, or remove the cache annotations. A cache of values that never change is safe",
+                            + " Hazelcast, evict in a task with role = ALL, or remove the cache annotations."
+                            + " A cache of values that never change is safe",
                     task,
                     String.join(", ", names),
                     method.getDeclaringClass().getSimpleName(),

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.hatask.Role;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,9 +45,11 @@ final class UnannotatedCacheWarning {
     void check(Collection<TaskDefinition> tasks) {
         Map<String, Set<String>> tasksByBean = new TreeMap<>();
         for (TaskDefinition task : tasks) {
-            tasksByBean
-                    .computeIfAbsent(task.beanName(), bean -> new TreeSet<>())
-                    .add(task.name());
+            if (task.role() != Role.ALL) {
+                tasksByBean
+                        .computeIfAbsent(task.beanName(), bean -> new TreeSet<>())
+                        .add(task.name());
+            }
         }
         try {
             tasksByBean.forEach(this::checkInjectedManagers);
@@ -63,7 +66,8 @@ final class UnannotatedCacheWarning {
                 log.warn(
                         "Bean {} with the tasks {} uses the in-process cache manager {}. An eviction in a task reaches"
                                 + " only the executing node, so other nodes may return stale values. Use a distributed cache"
-                                + " such as Redis or Hazelcast. A cache of values that never change is safe",
+                                + " such as Redis or Hazelcast, or evict in a task with role = ALL."
+                                + " A cache of values that never change is safe",
                         bean,
                         String.join(", ", tasks),
                         dependency);

@@ -202,6 +202,7 @@ public final class HaReporter {
         return registry.get().all().stream()
                 .filter(selection)
                 .map(TaskDefinition::role)
+                .filter(role -> role != Role.ALL) // Needs no particular node, and runs on drained nodes too.
                 .collect(Collectors.toSet());
     }
 

@@ -90,6 +90,11 @@ public final class TaskTimers implements TaskObserver {
         }
 
         @Override
+        public CallObserver forMember() {
+            return new TimedCall(meters);
+        }
+
+        @Override
         public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
             meters.recordCall(ending, tookNanos);
         }

@@ -2,6 +2,7 @@ package org.hatask.internal.dispatch;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -13,26 +14,36 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.HaException;
+import org.hatask.NoNodeAvailableException;
 import org.hatask.OffRole;
+import org.hatask.Role;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.CallKeys;
+import org.hatask.internal.execute.KeyQueues;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.TaskObserver.CallObserver;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.failure.NodeHealthGate;
 import org.hatask.internal.link.TaskTransport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Carries out the calls of tasks that this node makes, except durable tasks. For each call, an {@link Execution}
@@ -42,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Dispatcher implements AutoCloseable {
 
+    private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
+
     private final ClusterState cluster;
     private final TaskExecutor executor;
     private final TaskTransport transport;
@@ -49,6 +62,7 @@ public final class Dispatcher implements AutoCloseable {
     private final RetryBudget budget;
     private final Executor callbacks;
     private final ValueCopier copier;
+    private final TaskObserver observer;
     private final Execution.Environment environment;
     private final Map<String, TaskCallState> statesByTask = new ConcurrentHashMap<>();
     private final TaskIds taskIds;
@@ -64,6 +78,9 @@ public final class Dispatcher implements AutoCloseable {
      * Counts the unfinished calls. {@link #awaitCalls} replaces the counter, so that later calls are not waited for.
      */
     private volatile AtomicInteger openCalls = new AtomicInteger();
+
+    /** For each {@code ALL} task, the ids of the members that the last warning has reported as lacking the task. */
+    private final Map<String, List<String>> reportedWithoutTask = new ConcurrentHashMap<>();
 
     /** The state that all calls of one task share. One record holds all parts, so that a call needs only one lookup. */
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
@@ -98,6 +115,7 @@ public final class Dispatcher implements AutoCloseable {
         this.budget = budget;
         this.callbacks = callbacks;
         this.copier = copier;
+        this.observer = observer;
         this.taskIds = new TaskIds(cluster.view().self().incarnation());
         Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
         this.explainer = new Explainer(chooser, healthGate, budget, System::nanoTime, Clock.systemUTC());
@@ -118,9 +136,10 @@ public final class Dispatcher implements AutoCloseable {
                 electionWait,
                 () -> lastMemberStopNanos,
                 labelledNodes::expectsNode,
+                transport::isLeaving,
                 System::nanoTime,
                 budget,
-                observer);
+                new KeyQueues(executor.queueCapacity()));
     }
 
     /**
@@ -132,6 +151,10 @@ public final class Dispatcher implements AutoCloseable {
         int depth = checkedDepth(task);
         ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
         TaskCallState state = stateOf(task);
+        if (task.role() == Role.ALL) {
+            callAll(task, state, arguments, snapshot, depth);
+            return null;
+        }
         Execution execution = newExecution(task, state, arguments, depth);
         Runnable finished = register();
         try {
@@ -141,6 +164,76 @@ public final class Dispatcher implements AutoCloseable {
             // Has no effect if the call has finished regularly.
             execution.abandon();
         }
+    }
+
+    /** Runs one pinned execution for each member in parallel. Observers and statistics count the whole as one call. */
+    private void callAll(
+            TaskDefinition task,
+            TaskCallState state,
+            @Nullable Object[] arguments,
+            ValueCopier.ArgumentSnapshot snapshot,
+            int depth) {
+        String taskId = taskIds.next();
+        long startNanos = System.nanoTime();
+        CallObserver observed = observer.callStarted(task, taskId);
+        AllNodesCall call = new AllNodesCall();
+        Runnable finished = register();
+        Throwable error = null;
+        try {
+            for (Node member : awaitMembers(task, taskId)) {
+                Execution execution = newExecution(task, taskId, state, arguments, depth, observed::forMember);
+                execution.pinTo(member);
+                AsyncCall part = new AsyncCall(state, snapshot, execution, depth);
+                call.add(member, execution, part.result);
+                part.advance();
+            }
+            call.await(task, taskId);
+        } catch (RuntimeException | Error e) {
+            error = e;
+            throw e;
+        } finally {
+            finished.run();
+            long now = System.nanoTime();
+            observed.finished(call.result(error), error, now - startNanos);
+            state.statistics().recordCall(now, now - startNanos, error != null, call.attempts());
+        }
+    }
+
+    /**
+     * Returns the nodes that a call of an {@code ALL} task addresses. A node that is just starting first waits for the
+     * list of members, because the call would otherwise reach only this node.
+     */
+    private List<Node> awaitMembers(TaskDefinition task, String taskId) {
+        long until = System.nanoTime() + environment.electionWait().toNanos();
+        ClusterView view = cluster.view();
+        while (view.members().isEmpty()
+                && view.self().state() != NodeState.DRAINING
+                && until - System.nanoTime() > 0
+                && !stopped.isDone()) {
+            await(task, new Step.Wait(view.changed(), Duration.ofNanos(until - System.nanoTime()), null));
+            view = cluster.view();
+        }
+        List<Node> members = RoleRouter.recipients(view, task);
+        if (members.isEmpty()) {
+            throw new NoNodeAvailableException(
+                    "Task " + task + " (" + taskId + ") was not executed: "
+                            + RoleRouter.describeNoCandidate(view, task, Partition.CLUSTER),
+                    task.name(),
+                    taskId);
+        }
+        List<String> withoutTask = view.members().stream()
+                .filter(node -> RoleRouter.lacksTask(node, task))
+                .map(Node::id)
+                .toList();
+        List<String> reported = reportedWithoutTask.put(task.name(), withoutTask);
+        if (!withoutTask.isEmpty() && (reported == null || !reported.containsAll(withoutTask))) {
+            log.warn(
+                    "Task {} has the role ALL, but the members {} have no such task and are not called. This is expected"
+                            + " while a deployment adds or removes the task. Otherwise, deploy the same version on all nodes",
+                    task,
+                    withoutTask);
+        }
+        return members;
     }
 
     /** Registers a call, and returns the action to run when it has finished. */
@@ -406,20 +499,34 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private Execution newExecution(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, int depth) {
+        String taskId = ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task));
+        return newExecution(task, taskId, state, arguments, depth, () -> observer.callStarted(task, taskId));
+    }
+
+    private Execution newExecution(
+            TaskDefinition task,
+            String taskId,
+            TaskCallState state,
+            @Nullable Object[] arguments,
+            int depth,
+            Supplier<CallObserver> observed) {
         budget.recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
+        String orderKey = task.role() == Role.MASTER ? task.flow().key(arguments) : null;
         boolean localOnly = task.offRole() != OffRole.FORWARD;
         return new Execution(
                 task,
-                ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task)),
+                taskId,
                 state.retry(),
                 executor.callerContext().capture(task.name()),
                 localOnly,
                 task.balance().key(arguments),
+                CallKeys.ofNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 state.decisions(),
                 callerRemaining,
                 depth,
+                observed,
                 environment);
     }
 
@@ -438,8 +545,10 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static void record(TaskCallState state, boolean failed, Execution execution) {
-        state.statistics()
-                .recordCall(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
+        if (!execution.isPinned()) {
+            state.statistics()
+                    .recordCall(execution.lastStepNanos(), execution.tookNanos(), failed, execution.startedAttempts());
+        }
     }
 
     /** Returns the statistics of the task's calls from this node. */

@@ -31,6 +31,8 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.CallKeys;
+import org.hatask.internal.execute.KeyQueues;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
@@ -63,6 +65,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>Succeeded or cancelled: the call is finished.
  * </ul>
  *
+ * <p>A call of an {@code ALL} task has one execution for each member. Such an execution is <em>pinned</em>: it never
+ * uses another node, ignores the load balancer and the circuit breakers, and ends without an error if its member shuts
+ * down gracefully.
+ *
+ * <p>A call of an ordered task first waits until this node's earlier calls of its key have finished; see {@link KeyQueues}.
+ *
  * <p>Not thread-safe. Only one thread at a time uses an instance.
  */
 final class Execution {
@@ -91,6 +99,9 @@ final class Execution {
     /** How long a node may take to restart after a graceful stop, as a multiple of {@code ha.election.wait}. */
     static final int RESTART_WAITS = 4;
 
+    /** How long a pinned execution tries to reach its member. No election can help, so the wait is short. */
+    private static final Duration PINNED_MAX_WAIT = Duration.ofSeconds(3);
+
     private final TaskDefinition task;
     private final int depth;
     private final String taskId;
@@ -98,6 +109,7 @@ final class Execution {
     private final String callerContext;
     private final boolean localOnly;
     private final @Nullable String key;
+    private final CallKeys keys;
     private final DecisionLog decisions;
     private final Environment environment;
     private final TaskObserver.CallObserver callObserver;
@@ -143,6 +155,16 @@ final class Execution {
 
     private boolean abandoned;
 
+    /** The position of an ordered call among this node's calls of its key; null before the first step. */
+    private KeyQueues.@Nullable Entry keyEntry;
+
+    private boolean awaitsKey;
+
+    private @Nullable Node pinnedMember;
+
+    /** Whether the pinned member has announced its shutdown. The announcement disappears when the member leaves. */
+    private boolean pinnedMemberStops;
+
     /** The time at which the current step started. The clock is read once per step. */
     private long now;
 
@@ -173,9 +195,10 @@ final class Execution {
      * @param electionWait how long a call waits for a node that can accept the call
      * @param lastStop when a member was last seen stopping gracefully, on the monotonic clock; null if never
      * @param expectsLabelledNode whether a node with labels may join soon; see {@link LabelledNodeWatch}
+     * @param isLeaving whether a node has announced its shutdown over a link
      * @param nanoTime the monotonic clock
      * @param budget limits the number of retries
-     * @param observer is notified of calls and attempts
+     * @param keyQueues orders this node's calls of ordered tasks
      */
     record Environment(
             Supplier<ClusterView> view,
@@ -186,17 +209,20 @@ final class Execution {
             Duration electionWait,
             Supplier<@Nullable Long> lastStop,
             Predicate<ClusterView> expectsLabelledNode,
+            Predicate<Node> isLeaving,
             LongSupplier nanoTime,
             RetryBudget budget,
-            TaskObserver observer) {}
+            KeyQueues keyQueues) {}
 
     /**
      * @param callerContext the context that was captured from the caller's thread
      * @param localOnly whether only this node may execute the call
      * @param key the argument that selects the node or the partition, as text, or null if the task has no key
+     * @param keys the keys that determine the order of the call
      * @param decisions records the chosen nodes
      * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
      * @param depth how many tasks enclose the call
+     * @param callObserver starts the observation of this execution
      */
     Execution(
             TaskDefinition task,
@@ -205,9 +231,11 @@ final class Execution {
             String callerContext,
             boolean localOnly,
             @Nullable String key,
+            CallKeys keys,
             DecisionLog decisions,
             @Nullable Duration callerRemaining,
             int depth,
+            Supplier<TaskObserver.CallObserver> callObserver,
             Environment environment) {
         this.task = task;
         this.depth = depth;
@@ -216,15 +244,32 @@ final class Execution {
         this.callerContext = callerContext;
         this.localOnly = localOnly;
         this.key = key;
+        this.keys = keys;
+        this.awaitsKey = task.flow().isOrdered();
         this.decisions = decisions;
         this.environment = environment;
-        this.callObserver = environment.observer().callStarted(task, taskId);
+        this.callObserver = callObserver.get();
         this.now = environment.nanoTime().getAsLong();
         this.startedNanos = now;
         // Half the range of nanoTime means no deadline in practice, and is still safe to subtract.
         this.callDeadline = now + (callerRemaining == null ? Long.MAX_VALUE / 2 : callerRemaining.toNanos());
         this.pauseUntil = now;
         resetForNextAttempt(now);
+    }
+
+    /** Pins this execution to a member. Must be called before the first step. */
+    void pinTo(Node member) {
+        pinnedMember = member;
+        pinnedMemberStops = member.state() == NodeState.DRAINING;
+    }
+
+    boolean isPinned() {
+        return pinnedMember != null;
+    }
+
+    /** Returns whether the method has returned normally. */
+    boolean hasSucceeded() {
+        return lastResult == CallResult.SUCCEEDED;
     }
 
     private void readClock() {
@@ -276,11 +321,21 @@ final class Execution {
                     task.name(),
                     taskId));
         }
+        if (awaitsKey) {
+            return awaitKey();
+        }
         if (pauseUntil - now > 0) {
             return new Step.Wait(new CompletableFuture<>(), Duration.ofNanos(pauseUntil - now), null);
         }
         ClusterView view = environment.view().get();
-        List<Node> candidates = candidates(view);
+        String unavailable = pinnedMember == null ? null : whyUnavailable(view, pinnedMember);
+        if (unavailable != null) {
+            return pinnedMemberStops
+                    ? skipStoppingMember()
+                    : failUndispatched(
+                            noNodeError("Task " + task + " (" + taskId + ") was not executed: " + unavailable + "."));
+        }
+        List<Node> candidates = pinnedMember == null ? candidates(view) : List.of(pinnedMember);
         List<Node> capableNodes = without(RoleRouter.compatible(candidates, task), incapableNodes);
         if (!candidates.isEmpty() && capableNodes.isEmpty()) {
             return failUndispatched(noCapableNodeError(view, candidates));
@@ -301,6 +356,77 @@ final class Execution {
             }
         }
         return waitForNode(view, capableNodes);
+    }
+
+    /** Returns the next step of an ordered call that has not had its turn on this node yet. */
+    private Step awaitKey() {
+        if (keys.waitsForEnclosingCall(task)) {
+            return reject(
+                    "the task is ordered, and an enclosing call has the same key, so the two calls could deadlock."
+                            + " Call the code directly instead of through a task");
+        }
+        if (keyEntry == null) {
+            keyEntry = environment.keyQueues().enter(keys.queue(task), taskId);
+        }
+        if (keyEntry == null) {
+            return reject("the task is ordered, and too many calls of this node wait for the same key."
+                    + " Make fewer concurrent calls, or raise ha.executor.queue-capacity");
+        }
+        if (keyEntry.turn().isDone()) {
+            awaitsKey = false;
+            searchingSince = now;
+            return next();
+        }
+        Duration left = KeyQueues.longestWait(Duration.ofNanos(attemptDeadline - startedNanos))
+                .minusNanos(tookNanos());
+        return left.isNegative() || left.isZero()
+                ? reject(keyEntry.describeWait())
+                : new Step.Wait(keyEntry.turn(), left, null);
+    }
+
+    private Step reject(String reason) {
+        return failUndispatched(new TaskRejectedException(
+                "Task " + task + " (" + taskId + ") was not executed: " + reason + ".", task.name(), taskId));
+    }
+
+    private void leaveKeyQueue() {
+        if (keyEntry != null) {
+            keyEntry.leave();
+        }
+    }
+
+    /** Returns why the pinned member can never execute the call, as a clause, or null if the member still may. */
+    private @Nullable String whyUnavailable(ClusterView view, Node member) {
+        noteShutdown(view, member);
+        if (view.membersAndSelf().noneMatch(member::isSameProcessAs)) {
+            return "the node has left the cluster";
+        }
+        return incapableNodes.isEmpty()
+                ? RoleRouter.exclusionReason(view, member, task, Partition.CLUSTER)
+                : lastObstacle;
+    }
+
+    private void noteShutdown(ClusterView view, Node member) {
+        pinnedMemberStops |= environment.isLeaving().test(member)
+                || view.membersAndSelf()
+                        .anyMatch(node -> node.isSameProcessAs(member) && node.state() == NodeState.DRAINING);
+    }
+
+    /** Returns whether the attempt of a pinned execution has no result only because its member shuts down gracefully. */
+    private boolean isLostToShutdown(Outcome outcome) {
+        if (outcome instanceof Outcome.Unknown unknown) {
+            return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED || pinnedMemberStops && !unknown.timedOut();
+        }
+        return pinnedMemberStops
+                && (outcome instanceof Outcome.NotSent
+                        || outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.DRAINING);
+    }
+
+    /** Ends a pinned execution without an error, because the local state of a stopping member ends with its process. */
+    private Step skipStoppingMember() {
+        Step lastStep = new Step.Return(null);
+        end(lastStep, CallResult.NOT_EXECUTED, null);
+        return lastStep;
     }
 
     /**
@@ -339,7 +465,8 @@ final class Execution {
                 view.self().id(),
                 callerContext,
                 Trace.NONE,
-                depth);
+                depth,
+                keys);
     }
 
     /** Prefers healthy nodes, and among them the nodes that have not been tried. */
@@ -362,7 +489,9 @@ final class Execution {
      */
     private Step.@Nullable SendAttempt selectNode(List<Node> preferredNodes, Attempt attempt, Node self) {
         for (List<Node> remainingNodes = preferredNodes; ; ) {
-            Node node = environment.chooser().choose(task, key, remainingNodes).orElse(null);
+            Node node = pinnedMember != null
+                    ? pinnedMember
+                    : environment.chooser().choose(task, key, remainingNodes).orElse(null);
             if (node == null) {
                 return null;
             }
@@ -386,7 +515,8 @@ final class Execution {
 
     /** Removes the nodes that were excluded manually, by forcing their circuit breakers open. */
     private List<Node> withoutForcedOpen(List<Node> nodes) {
-        List<Node> allowed = environment.healthGate().withoutForcedOpen(nodes);
+        List<Node> allowed =
+                pinnedMember != null ? nodes : environment.healthGate().withoutForcedOpen(nodes);
         if (allowed.isEmpty() && !nodes.isEmpty()) {
             lastObstacle = "the circuit breakers of all candidate nodes were forced open manually";
             allNodesOnlyBusy = false;
@@ -488,6 +618,9 @@ final class Execution {
      */
     private long endOfWaitForNode(ClusterView view) {
         long wait = environment.electionWait().toNanos();
+        if (pinnedMember != null) {
+            return searchingSince + Math.min(wait, PINNED_MAX_WAIT.toNanos());
+        }
         Long lastStopNanos = environment.lastStop().get();
         if (lastStopNanos == null || task.role() == Role.MASTER || view.self().state() == NodeState.DRAINING) {
             return searchingSince + wait;
@@ -577,6 +710,7 @@ final class Execution {
      * health.
      */
     void abandon() {
+        leaveKeyQueue();
         CurrentAttempt finishedAttempt = currentAttempt;
         if (finishedAttempt != null) {
             currentAttempt = null;
@@ -584,7 +718,7 @@ final class Execution {
             finishedAttempt.permit().abandon();
             finishedAttempt.observed().finished(new Outcome.Cancelled(), now - finishedAttempt.sinceNanos());
         }
-        if (finalStep == null && !abandoned) {
+        if (finalStep == null && !abandoned && !isPinned()) {
             abandoned = true;
             readClock();
             callObserver.finished(CallResult.CANCELLED, null, tookNanos());
@@ -592,8 +726,10 @@ final class Execution {
     }
 
     private void end(Step lastStep, CallResult result, @Nullable Throwable error) {
+        leaveKeyQueue();
         finalStep = lastStep;
-        if (!abandoned) {
+        lastResult = result;
+        if (!abandoned && !isPinned()) {
             callObserver.finished(result, error, tookNanos());
         }
     }
@@ -601,6 +737,9 @@ final class Execution {
     /** Processes the outcome of the last {@link Step.SendAttempt} or {@link Step.QueryOutcome}. */
     void onOutcome(Node node, Outcome outcome) {
         readClock();
+        if (pinnedMember != null) {
+            noteShutdown(environment.view().get(), pinnedMember);
+        }
         CurrentAttempt finishedAttempt = currentAttempt;
         // A call id means that only the connection broke, so the node may still have the outcome.
         if (outcome instanceof Outcome.Unknown unknown && unknown.callId() != 0 && finishedAttempt != null) {
@@ -668,7 +807,10 @@ final class Execution {
             finishedAttempt.decision().recordOutcome(outcome);
             finishedAttempt.observed().finished(outcome, now - finishedAttempt.sinceNanos());
         }
-        if (outcome instanceof Outcome.Succeeded succeeded) {
+        if (pinnedMember != null && isLostToShutdown(outcome)) {
+            attempts += outcome instanceof Outcome.Unknown ? 1 : 0;
+            skipStoppingMember();
+        } else if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
             // A scheduled run that failed only because its nested call was interrupted or lost counts as interrupted.

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.hatask.OffRole;
+import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskDefinition;
@@ -25,7 +26,9 @@ record Explainer(
     Explanation explain(ClusterView view, TaskDefinition task, @Nullable String key, DecisionLog log) {
         Map<String, String> excluded = new HashMap<>();
         List<Node> candidates = candidates(view, task, key, excluded);
-        Ranking ranking = chooser.rank(task, key, candidates);
+        Ranking ranking = task.role() == Role.ALL
+                ? new Ranking("all nodes", null, List.of())
+                : chooser.rank(task, key, candidates);
         Map<String, Ranking.Rank> ranks = new HashMap<>();
         ranking.ranks().forEach(rank -> ranks.put(rank.node().incarnation(), rank));
         return new Explanation(
@@ -54,6 +57,9 @@ record Explainer(
             } else {
                 excluded.put(node.incarnation(), reason);
             }
+        }
+        if (task.role() == Role.ALL) {
+            return eligibleNodes;
         }
         List<Node> allowedNodes = healthGate.withoutForcedOpen(eligibleNodes);
         List<Node> healthyNodes = healthGate.availableNodes(allowedNodes);

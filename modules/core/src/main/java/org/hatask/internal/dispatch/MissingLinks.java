@@ -55,10 +55,16 @@ public final class MissingLinks {
                 blocked.stream().map(TaskDefinition::name).sorted().toList(),
                 self.links() == NodeLinks.NONE,
                 describe(self, uncallable),
-                remedy(self, blocked.stream().allMatch(task -> isPartitioned(view, task.group()))));
+                blocked.stream().allMatch(task -> task.role() == Role.ALL)
+                        ? "Give every node a web server, ha.link.enabled=true and ha.security.key, or exclude the nodes without links with @HaTask(requires)"
+                        : remedy(self, blocked.stream().allMatch(task -> isPartitioned(view, task.group()))));
     }
 
     private static boolean isBlocked(ClusterView view, TaskDefinition task, List<Node> uncallable) {
+        if (task.role() == Role.ALL) {
+            return RoleRouter.recipients(view, task).stream()
+                    .anyMatch(node -> node.state() != NodeState.DRAINING && uncallable.contains(node));
+        }
         if (task.role() == Role.MASTER && !task.group().isEmpty()) {
             return view.assignment().groups().getOrDefault(task.group(), List.of()).stream()
                     .map(Assignment.PartitionState::master)

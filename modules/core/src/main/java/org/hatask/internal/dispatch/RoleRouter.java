@@ -49,9 +49,29 @@ public final class RoleRouter {
                 : missing.stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
 
-    /** A draining master serves {@code MASTER} calls until it has handed over. */
+    /**
+     * A draining master serves {@code MASTER} calls until it has handed over. Every member accepts {@code ALL} calls,
+     * because a node that executes no other tasks may still serve requests from its local state.
+     */
     private static boolean acceptsCalls(Node node, Role role) {
-        return role == Role.MASTER ? node.acceptsTasks() : node.canReceiveTasks();
+        return role == Role.ALL || (role == Role.MASTER ? node.acceptsTasks() : node.canReceiveTasks());
+    }
+
+    /**
+     * Returns the nodes that a call of an {@code ALL} task addresses. They include this node even if it is no longer a
+     * member. The list is empty while a starting node has not read the members.
+     */
+    static List<Node> recipients(ClusterView view, TaskDefinition task) {
+        boolean addsSelf =
+                !view.isJoined() && (!view.members().isEmpty() || view.self().state() == NodeState.DRAINING);
+        return filter(
+                addsSelf ? view.membersAndSelf().toList() : view.members(),
+                node -> !lacksTask(node, task) && task.labelsMissingOn(node).isEmpty());
+    }
+
+    /** Returns whether the node's version of the application has no task with this name. */
+    static boolean lacksTask(Node node, TaskDefinition task) {
+        return node.tasks() != null && !node.tasks().containsKey(task.nameOn(node));
     }
 
     /**
@@ -96,7 +116,7 @@ public final class RoleRouter {
 
     /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     static @Nullable String exclusionReason(ClusterView view, Node node, TaskDefinition task, Partition partition) {
-        if (!node.acceptsTasks()) {
+        if (!node.acceptsTasks() && task.role() != Role.ALL) {
             return "the node does not accept tasks (ha.node.accepts-tasks=false)";
         }
         if (!acceptsCalls(node, task.role())) {

@@ -15,6 +15,7 @@ import org.hatask.internal.cluster.Partition;
  * @param callerContext the result of {@link CallerContext#capture} on the caller's thread; may be empty
  * @param trace the trace to which the attempt belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
+ * @param keys the keys that determine the order of a direct call
  */
 public record Attempt(
         TaskDefinition task,
@@ -26,7 +27,34 @@ public record Attempt(
         String callerNode,
         String callerContext,
         Trace trace,
-        int depth) {
+        int depth,
+        CallKeys keys) {
+
+    /** Creates an attempt without keys. */
+    public Attempt(
+            TaskDefinition task,
+            String taskId,
+            int number,
+            Partition partition,
+            long epoch,
+            long deadlineNanos,
+            String callerNode,
+            String callerContext,
+            Trace trace,
+            int depth) {
+        this(
+                task,
+                taskId,
+                number,
+                partition,
+                epoch,
+                deadlineNanos,
+                callerNode,
+                callerContext,
+                trace,
+                depth,
+                CallKeys.NONE);
+    }
 
     /** Creates an attempt of depth 0, whose caller is not a task. */
     public Attempt(
@@ -52,7 +80,17 @@ public record Attempt(
         return other == trace
                 ? this
                 : new Attempt(
-                        task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, other, depth);
+                        task,
+                        taskId,
+                        number,
+                        partition,
+                        epoch,
+                        deadlineNanos,
+                        callerNode,
+                        callerContext,
+                        other,
+                        depth,
+                        keys);
     }
 
     /** Returns the task name, the id and the attempt number, for messages. */

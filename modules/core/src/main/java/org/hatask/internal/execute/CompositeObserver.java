@@ -11,8 +11,10 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
 
     @Override
     public CallObserver callStarted(TaskDefinition task, String taskId) {
-        CallObserver outer = first.callStarted(task, taskId);
-        CallObserver inner = second.callStarted(task, taskId);
+        return both(first.callStarted(task, taskId), second.callStarted(task, taskId));
+    }
+
+    private static CallObserver both(CallObserver outer, CallObserver inner) {
         if (outer == CallObserver.NONE || inner == CallObserver.NONE) {
             return outer == CallObserver.NONE ? inner : outer;
         }
@@ -20,6 +22,11 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
                 return both(outer.attemptStarted(node, attempt, isLocal), inner.attemptStarted(node, attempt, isLocal));
+            }
+
+            @Override
+            public CallObserver forMember() {
+                return both(outer.forMember(), inner.forMember());
             }
 
             @Override

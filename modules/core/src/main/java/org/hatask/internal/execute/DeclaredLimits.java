@@ -29,6 +29,9 @@ record DeclaredLimits(String name, List<TaskDefinition> tasks, LimitSettings con
      * @throws InvalidTaskException if a limit is invalid
      */
     static List<TaskLimit> of(Collection<TaskDefinition> tasks, Map<String, LimitSettings> configured) {
+        tasks.stream()
+                .filter(task -> !task.isStored() && task.flow().isOrdered())
+                .forEach(task -> checkSameMaster(task, tasks));
         return tasks.stream()
                 .filter(task -> task.isStored() && task.flow().limit() != null)
                 .collect(Collectors.groupingBy(task -> own(task).name(), TreeMap::new, Collectors.toList()))
@@ -38,6 +41,22 @@ record DeclaredLimits(String name, List<TaskDefinition> tasks, LimitSettings con
                         each.getKey(), each.getValue(), configured.getOrDefault(each.getKey(), LimitSettings.NONE)))
                 .flatMap(declared -> declared.combine().stream())
                 .toList();
+    }
+
+    /** Direct calls are ordered by their master, so they can share an order only with direct calls to the same master. */
+    private static void checkSameMaster(TaskDefinition direct, Collection<TaskDefinition> tasks) {
+        String name = own(direct).name();
+        for (TaskDefinition other : tasks) {
+            if (other.flow().limit() != null
+                    && own(other).name().equals(name)
+                    && (other.isStored() || !other.group().equals(direct.group()))) {
+                throw new InvalidTaskException(
+                        "The direct task '" + direct + "' cannot share the order of limit '" + name + "' with task '"
+                                + other + "', which "
+                                + (other.isStored() ? "is durable or scheduled." : "has another group."),
+                        "Give both tasks the same delivery and the same group, or use different limit names.");
+            }
+        }
     }
 
     private static TaskLimit own(TaskDefinition task) {

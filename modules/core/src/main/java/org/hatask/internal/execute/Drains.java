@@ -110,12 +110,13 @@ public final class Drains {
         Shutdown newShutdown =
                 new Shutdown(peers, nanoTime.getAsLong() + limits.timeout().toNanos(), initialAttempts);
         shutdown = newShutdown;
-        // Direct calls that this node makes from now on are outside the scope. They are never refused (see nodeAdmits),
-        // so waiting for them could last until the deadline.
+        // Direct calls that this node makes from now on, and new ALL calls, are outside the scope. They are never
+        // refused (see refusal), so waiting for them could last until the deadline.
         Predicate<RunningAttempt> scope = runningAttempt -> !runningAttempt.isForMaster()
                 && (runningAttempt.isDurable()
                         || initialAttempts.contains(runningAttempt)
-                        || !runningAttempt.details().callerNode().equals(nodeId));
+                        || runningAttempt.details().task().role() != Role.ALL
+                                && !runningAttempt.details().callerNode().equals(nodeId));
         Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
                 scope,
@@ -275,6 +276,10 @@ public final class Drains {
         Attempt attempt = runningAttempt.details();
         if (closed) {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " has stopped");
+        }
+        // A drained or stopping node may still serve requests from the state that an ALL task maintains.
+        if (attempt.task().role() == Role.ALL) {
+            return null;
         }
         if (attempt.task().role() == Role.MASTER) {
             return masterAdmits(runningAttempt, isStoredTask, now)

@@ -75,11 +75,13 @@ record FlowDeclaration(String where, String task) {
                     "Set delivery = DURABLE, so that each run is stored. Or use a cron expression or an interval of at"
                             + " least 1s, or remove the limit and the priority.");
         }
-        if (flow.priority() != 0 || !new TaskLimit(task, Set.of(task), 0, null, false, true).equals(limit)) {
+        if (flow.priority() != 0
+                || limit == null
+                || !new TaskLimit(limit.name(), Set.of(task), 0, null, false, true).equals(limit)) {
             throw new InvalidTaskException(
                     where + " has a limit or a priority, but its calls are direct and cannot wait in the task store.",
                     "Set delivery = DURABLE (or " + property("delivery") + "), or remove the limit and the priority."
-                            + " Only ordered = true, without other attributes, applies to direct calls.");
+                            + " Only ordered = true, with or without a name, applies to direct calls.");
         }
         if (definition.role() != Role.MASTER) {
             throw new InvalidTaskException(

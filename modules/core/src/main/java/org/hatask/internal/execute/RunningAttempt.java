@@ -223,6 +223,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return attempt.task().role() == Role.MASTER;
     }
 
+    /** Returns whether this is a direct call that must not overlap with other calls of its key. */
+    boolean isOrderedCall() {
+        return attempt.task().flow().isOrdered() && !isDurable();
+    }
+
     boolean isForMasterOf(Partition partition) {
         return isForMaster() && attempt.partition().equals(partition);
     }

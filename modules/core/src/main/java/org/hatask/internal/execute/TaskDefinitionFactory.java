@@ -232,6 +232,9 @@ public final class TaskDefinitionFactory {
             }
             RetrySettings retry = retry();
             Role role = roles.apply(or(override.role(), annotation.role()));
+            if (role == Role.ALL) {
+                checkForAllNodes();
+            }
             Delivery delivery = delivery();
             String group = group(role);
             OffRole offRole = or(override.offRole(), annotation.offRole());
@@ -243,6 +246,12 @@ public final class TaskDefinitionFactory {
             Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
             Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
             FlowDeclaration flow = new FlowDeclaration(where, name);
+            FlowSettings flowSettings =
+                    flow.read(annotation, override, BalanceSettings.keyParameter(where, method), placeholders);
+            refuseForAllNodes(
+                    role == Role.ALL && (flowSettings.limit() != null || flowSettings.priority() != 0),
+                    "has a limit or a priority, although its calls never wait for each other",
+                    "Remove the limit and the priority");
             TaskDefinition definition = new TaskDefinition(
                     name,
                     formerNames(),
@@ -251,11 +260,12 @@ public final class TaskDefinitionFactory {
                     role,
                     group,
                     requires(),
-                    flow.read(annotation, override, BalanceSettings.keyParameter(where, method), placeholders),
+                    flowSettings,
                     retry,
                     or(override.onNodeLoss(), annotation.onNodeLoss()),
                     or(ownTimeout, defaults.timeout()),
-                    or(ownSlowAfter, defaultSlowAfter(ownTimeout)),
+                    // The wait for a busy key must not mark the master as slow.
+                    or(ownSlowAfter, flowSettings.isOrdered() ? TaskDefinition.NO_LIMIT : defaultSlowAfter(ownTimeout)),
                     new TaskDefinition.RunLimits(
                             or(ownTimeout, TaskDefinition.NO_LIMIT),
                             or(ownSlowAfter, TaskDefinition.NO_LIMIT),
@@ -281,6 +291,36 @@ public final class TaskDefinitionFactory {
         /** A durable function without a result returns as soon as its task is stored, as a void method does. */
         private boolean suspendsForResult(Delivery delivery, Type result) {
             return KotlinFunctions.isSuspending(method) && (delivery != Delivery.DURABLE || result != void.class);
+        }
+
+        /** Rejects the settings that contradict one direct call on every node. */
+        private void checkForAllNodes() {
+            refuseForAllNodes(
+                    method.getReturnType() != void.class,
+                    "does not return void, and one call cannot return the results of several nodes",
+                    "Return void");
+            refuseForAllNodes(
+                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE,
+                    "is durable, and only one node executes a durable task",
+                    "Call this task as a direct task from a second, durable task");
+            refuseForAllNodes(
+                    !schedules.isEmpty(),
+                    "is scheduled",
+                    "Remove @HaTask, so that Spring runs the schedule on every node");
+            refuseForAllNodes(
+                    or(override.balance(), annotation.balance()) != Balance.DEFAULT,
+                    "sets balance, although no node is chosen",
+                    "Remove balance");
+            refuseForAllNodes(
+                    or(override.offRole(), annotation.offRole()) != OffRole.FORWARD,
+                    "sets offRole, which keeps a call on the calling node",
+                    "Remove offRole");
+        }
+
+        private void refuseForAllNodes(boolean conflicts, String problem, String remedy) {
+            if (conflicts) {
+                throw invalid("has the role ALL but " + problem + ".", remedy + ", or choose another role.");
+            }
         }
 
         private void checkInterceptable() {
@@ -532,10 +572,10 @@ public final class TaskDefinitionFactory {
                 checkNotBalanced(declared);
                 return new BalanceSettings(balance, keyParameter);
             }
-            // A MASTER task has only one candidate node, so it needs no key if the strategy is merely the default.
+            // No node is chosen for a MASTER or ALL task, so it needs no key if the strategy is merely the default.
             if (balance == Balance.CONSISTENT_HASH
                     && keyParameter == BalanceSettings.NO_KEY
-                    && (role != Role.MASTER || declared == balance)) {
+                    && (role == Role.ANY || role == Role.WORKER || declared == balance)) {
                 throw invalid(
                         "is balanced by consistent hash but has no key parameter.",
                         "Annotate the key parameter with @TaskKey, or choose another strategy with"

@@ -5,12 +5,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -26,6 +28,7 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +75,9 @@ public final class TaskExecutor implements AutoCloseable {
      * them. Their number is limited by the link, which is the connection to the calling node.
      */
     private final FairShares remoteAttemptSlots;
+
+    /** Needs no limit of its own: {@link #remoteAttemptSlots} and the queues of the calling nodes limit the waiting calls. */
+    private final KeyQueues keyQueues = new KeyQueues(Integer.MAX_VALUE);
 
     private final Map<String, TaskThroughput> throughputs = new ConcurrentHashMap<>();
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
@@ -263,8 +269,37 @@ public final class TaskExecutor implements AutoCloseable {
         return deadlockDetector.register(threadState.transactionResources());
     }
 
-    /** @param pool null to start the attempt at once */
+    /** Starts the attempt, if necessary after the earlier calls of its key. */
     private void start(RunningAttempt runningAttempt, @Nullable FairPool pool, Decorator decorator) {
+        if (!runningAttempt.isOrderedCall()) {
+            startOnThread(runningAttempt, pool, decorator);
+            return;
+        }
+        Attempt attempt = runningAttempt.details();
+        KeyQueues.Entry entry =
+                Objects.requireNonNull(keyQueues.enter(attempt.keys().queue(attempt.task()), attempt.taskId()));
+        runningAttempt.outcome().thenRun(() -> {
+            entry.turn().cancel(false); // Releases the timer of an attempt that was stopped while waiting.
+            entry.leave();
+        });
+        runningAttempt.onStop(() -> finishWithoutRunning(runningAttempt, notStarted(runningAttempt)));
+        entry.turn()
+                .orTimeout(KeyQueues.longestWait(runningAttempt.remaining()).toNanos(), TimeUnit.NANOSECONDS)
+                .whenComplete((turn, error) -> {
+                    if (error == null) {
+                        startOnThread(runningAttempt, pool, decorator);
+                    } else if (error instanceof TimeoutException) {
+                        // The delay keeps the caller from sending the attempt again for the rest of its time.
+                        Duration delay =
+                                Durations.min(runningAttempt.remaining().plusSeconds(1), Duration.ofDays(1));
+                        finishWithoutRunning(
+                                runningAttempt, new Outcome.Refused(Refusal.BUSY, entry.describeWait(), delay));
+                    }
+                });
+    }
+
+    /** @param pool null to start the attempt at once */
+    private void startOnThread(RunningAttempt runningAttempt, @Nullable FairPool pool, Decorator decorator) {
         String task = runningAttempt.taskName();
         Runnable body = () -> execute(runningAttempt, decorator);
         // A queued attempt that is stopped will never start, so its outcome can be published immediately.
@@ -417,7 +452,9 @@ public final class TaskExecutor implements AutoCloseable {
     private Outcome.@Nullable Refused admit(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
         Attempt attempt = runningAttempt.details();
         Node node = self.get();
-        if (!node.acceptsTasks()) {
+        // An ALL task maintains local state, which a node also has while it takes no other work.
+        boolean isForAll = attempt.task().role() == Role.ALL;
+        if (!node.acceptsTasks() && !isForAll) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
         }
         Set<String> missingLabels = Labels.missing(attempt.task().requires(), node);
@@ -437,7 +474,7 @@ public final class TaskExecutor implements AutoCloseable {
             return drainRefusal;
         }
         String suspected = suspectReason;
-        if (suspected != null) {
+        if (suspected != null && !isForAll) {
             return new Outcome.Refused(
                     Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
         }

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import org.hatask.Role;
+import org.hatask.TaskContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -35,6 +37,13 @@ public final class TaskInvoker {
     public TaskInvoker(BeanFactory beans, CallerContext callerContext) {
         this.callerContext = callerContext;
         this.beans = beans;
+    }
+
+    /** Returns whether the current thread executes a task of this bean that has the role {@code ALL}. */
+    public static boolean executesAllTaskOf(String beanName) {
+        return TaskContext.find().orElse(null) instanceof RunningAttempt attempt
+                && attempt.details().task().role() == Role.ALL
+                && attempt.details().task().beanName().equals(beanName);
     }
 
     /** Returns the class loader of the application. */

@@ -70,6 +70,14 @@ public interface TaskObserver {
         AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal);
 
         /**
+         * Returns the observer of one member's attempts in a call of an {@code ALL} task. The observers of different
+         * members are used concurrently, and their {@link #finished} is not called.
+         */
+        default CallObserver forMember() {
+            return this;
+        }
+
+        /**
          * Reports the end of the call, exactly once.
          *
          * @param error the exception that the caller receives, or null

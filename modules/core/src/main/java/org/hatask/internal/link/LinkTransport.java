@@ -185,6 +185,12 @@ public final class LinkTransport implements TaskTransport {
         return peer != null && peer.isGone();
     }
 
+    @Override
+    public boolean isLeaving(Node target) {
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
+        return peer != null && peer.isLeaving();
+    }
+
     // --- peers
 
     /**

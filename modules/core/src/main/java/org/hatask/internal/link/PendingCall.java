@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,12 @@ final class PendingCall {
      * a group.
      */
     static final String PLACEMENT = "ha-placement";
+
+    /** The header with {@link CallKeys#own}. Sent also if the task is not ordered, because a newer master may order the task. */
+    static final String KEY = "ha-key";
+
+    /** The header with {@link CallKeys#enclosing}. */
+    static final String ENCLOSING_KEYS = "ha-enclosing-keys";
 
     private final long id;
     private final Attempt attempt;
@@ -103,7 +110,8 @@ final class PendingCall {
     private Map<String, String> headers(boolean traced) {
         Map<String, String> trace = traced ? attempt.trace().headers() : Map.of();
         boolean hasGroup = !attempt.task().group().isEmpty();
-        if (attempt.depth() == 0 && !hasGroup) {
+        CallKeys keys = attempt.keys();
+        if (attempt.depth() == 0 && !hasGroup && keys.own().isEmpty()) {
             return trace;
         }
         Map<String, String> headers = new LinkedHashMap<>();
@@ -112,6 +120,12 @@ final class PendingCall {
         }
         if (attempt.depth() > 0) {
             headers.put(DEPTH, Integer.toString(attempt.depth()));
+        }
+        if (!keys.own().isEmpty()) {
+            headers.put(KEY, keys.own());
+        }
+        if (!keys.enclosing().isEmpty()) {
+            headers.put(ENCLOSING_KEYS, keys.enclosing());
         }
         headers.putAll(trace);
         return headers;

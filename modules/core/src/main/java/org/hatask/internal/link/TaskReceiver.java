@@ -12,6 +12,7 @@ import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.ArgumentSource;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
@@ -100,7 +101,10 @@ public final class TaskReceiver {
                 callerNode,
                 body.context(),
                 Trace.of(call.headers()),
-                depth(call));
+                depth(call),
+                new CallKeys(
+                        call.headers().getOrDefault(PendingCall.KEY, ""),
+                        call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")));
         CompletableFuture<Outcome> running;
         try {
             running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, body.arguments()));

@@ -58,6 +58,11 @@ public interface TaskTransport extends AutoCloseable {
         return !isReachable(target);
     }
 
+    /** Returns whether the node has announced that it stops and accepts no more calls. */
+    default boolean isLeaving(Node target) {
+        return false;
+    }
+
     /** Closes all connections. Pending attempts complete with {@link Outcome.Unknown}. */
     @Override
     void close();

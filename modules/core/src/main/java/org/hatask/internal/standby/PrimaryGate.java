@@ -7,6 +7,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.StandbyException;
 import org.hatask.internal.cluster.DefaultReturnValue;
+import org.hatask.internal.execute.TaskInvoker;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.scope.ScopedObject;
@@ -65,6 +66,9 @@ final class PrimaryGate implements MethodInterceptor {
             return result == target && invocation instanceof ProxyMethodInvocation proxyInvocation
                     ? proxyInvocation.getProxy()
                     : result;
+        }
+        if (kind == MethodKind.BUSINESS && TaskInvoker.executesAllTaskOf(bean.name())) {
+            return null; // A bean that does not exist has no state that the task could maintain.
         }
         return switch (kind) {
             case BUSINESS -> throw new StandbyException(standbyMessage());

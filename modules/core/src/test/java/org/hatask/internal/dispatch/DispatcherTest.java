@@ -2,6 +2,7 @@ package org.hatask.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
@@ -13,15 +14,19 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.AllNodesException;
 import org.hatask.HaTask;
+import org.hatask.Role;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
@@ -50,12 +55,16 @@ class DispatcherTest {
             return "";
         }
 
+        @HaTask(role = Role.ALL)
+        public void evict() {}
+
         @HaTask
         public CompletableFuture<String> later() {
             return returned;
         }
     }
 
+    private final RecordingObserver recorder = new RecordingObserver();
     private final Desk desk = new Desk();
 
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
@@ -112,7 +121,7 @@ class DispatcherTest {
                     callbacks.incrementAndGet();
                     callback.run();
                 },
-                TaskObserver.NONE,
+                recorder,
                 new ValueCopier(Tasks.CODEC));
     }
 
@@ -135,6 +144,34 @@ class DispatcherTest {
 
     private static TaskDefinition task(String method) {
         return Tasks.of(Desk.class, method);
+    }
+
+    @Test
+    void aCallToAllNodesWaitsForTheMembersAndCountsAsOneCall() {
+        cluster.setMembers(List.of(), OperatorCommands.NONE);
+        answer.complete(new Outcome.Succeeded(null));
+        fitness.forcedOpen.add("n2");
+        CompletableFuture<Void> call = CompletableFuture.runAsync(
+                () -> assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0])));
+        await().until(() -> !recorder.events.isEmpty());
+
+        cluster.setMembers(List.of(self, node("n2"), node("n3")), OperatorCommands.NONE);
+
+        assertThat(call).succeedsWithin(PATIENCE);
+        assertThat(recorder.events)
+                .contains("try n1#1 here", "try n2#1", "try n3#1")
+                .containsOnlyOnce("ended SUCCEEDED");
+        assertThat(dispatcher.statistics(task("evict")).calls()).isEqualTo(1);
+        assertThat(dispatcher.explain(task("evict"), null).strategy()).isEqualTo("all nodes");
+    }
+
+    @Test
+    void aCallToAllNodesNamesAMemberWithoutLinks() {
+        cluster.setMembers(List.of(self, node("n2").withLinks(NodeLinks.NONE)), OperatorCommands.NONE);
+
+        assertThatExceptionOfType(AllNodesException.class)
+                .isThrownBy(() -> dispatcher.call(task("evict"), new Object[0]))
+                .withMessageContainingAll("succeeded on [n1]", "n2 accepts no links");
     }
 
     @Test

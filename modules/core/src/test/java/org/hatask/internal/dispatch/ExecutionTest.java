@@ -14,11 +14,13 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskTimeoutException;
@@ -28,6 +30,8 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.execute.CallKeys;
+import org.hatask.internal.execute.KeyQueues;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.Refusal;
@@ -81,6 +85,12 @@ class ExecutionTest {
 
         @HaTask(retry = @Retry(maxAttempts = 3), onNodeLoss = NodeLoss.FAIL)
         public void failsOnNodeLoss() {}
+
+        @HaTask(role = Role.ALL, timeout = "10s", retry = @Retry(maxAttempts = 3, delay = "0s"))
+        public void all() {}
+
+        @HaTask(role = Role.MASTER, timeout = "8s", limit = @Limit(ordered = true), retry = @Retry(maxAttempts = 2))
+        public void ordered(@TaskKey String key) {}
     }
 
     private final Node n1 = node("n1");
@@ -92,6 +102,8 @@ class ExecutionTest {
     private final DecisionLog decisions = new DecisionLog();
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     private final RecordingObserver recorder = new RecordingObserver();
+    private final KeyQueues keyQueues = new KeyQueues(2);
+    private final List<Node> leaving = new ArrayList<>();
     private boolean stopped;
     private int depth;
     private boolean strategyWantsNone;
@@ -123,9 +135,11 @@ class ExecutionTest {
                 "",
                 onlyHere,
                 null,
+                CallKeys.NONE,
                 decisions,
                 callerRemaining,
                 depth,
+                () -> recorder.callStarted(task, "t1"),
                 new Execution.Environment(
                         () -> view,
                         (which, key, candidates) ->
@@ -136,9 +150,85 @@ class ExecutionTest {
                         ELECTION_WAIT,
                         () -> lastStop,
                         any -> false,
+                        node -> leaving.contains(node),
                         () -> nanos,
                         budget,
-                        recorder));
+                        keyQueues));
+    }
+
+    private Execution pinnedTo(Node member) {
+        Execution execution = execution("all");
+        execution.pinTo(member);
+        return execution;
+    }
+
+    @Test
+    void aPinnedExecutionRetriesOnItsMemberDespiteBreakerAndBalancer() {
+        fitness.forcedOpen.add("n2");
+        fitness.denying.add("n2");
+        strategyWantsNone = true;
+
+        assertThat(allEndWith(pinnedTo(n2), Outcome.Failed.of(new IOException())))
+                .containsExactly("n2", "n2", "n2");
+    }
+
+    @Test
+    void aPinnedExecutionGivesUpOnAnUnreachableMemberWithinSeconds() {
+        Execution execution = pinnedTo(n2);
+        long start = nanos;
+
+        assertThat(allEndWith(execution, NOT_SENT)).containsOnly("n2");
+        assertThat(thrown(execution.next())).hasMessageContaining("connection refused");
+        assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Duration.ofSeconds(3));
+    }
+
+    @Test
+    void aPinnedExecutionExcusesItsMemberOnlyForAGracefulShutdown() {
+        Execution stopping = pinnedTo(n2);
+        Execution crashing = pinnedTo(n3);
+        tried(stopping.next());
+        tried(crashing.next());
+        leaving.add(n2);
+        view = view(null, n1);
+
+        stopping.onOutcome(n2, DIED);
+        crashing.onOutcome(n3, DIED);
+
+        assertThat(stopping.next()).isInstanceOf(Step.Return.class);
+        assertThat(stopping.hasSucceeded()).isFalse();
+        assertThat(thrown(crashing.next())).isInstanceOf(TaskOutcomeUnknownException.class);
+    }
+
+    @Test
+    void anOrderedCallKeepsItsPlaceDuringARetryAndTheQueueIsBounded() {
+        Execution first = execution("ordered");
+        Execution second = execution("ordered");
+        tried(first.next());
+        Step.Wait wait = (Step.Wait) second.next();
+        assertThat(execution("ordered").next()).isInstanceOf(Step.Wait.class);
+        assertThat(thrown(execution("ordered").next())).hasMessageContaining("ha.executor.queue-capacity");
+
+        first.onOutcome(n1, Outcome.Failed.of(new IOException()));
+        assertThat(wait.wake()).isNotDone();
+        pass(first.next());
+        first.onOutcome(tried(first.next()).node(), new Outcome.Succeeded(null));
+
+        assertThat(wait.wake()).isDone();
+        tried(second.next());
+    }
+
+    @Test
+    void anOrderedCallThatWaitsTooLongIsRejectedAsNotStarted() {
+        tried(execution("ordered").next());
+        Execution waiting = execution("ordered");
+        long start = nanos;
+
+        pass(waiting.next());
+
+        assertThat(thrown(waiting.next()))
+                .isInstanceOf(TaskRejectedException.class)
+                .hasMessageContaining("same key");
+        assertThat(Duration.ofNanos(nanos - start)).isEqualTo(Duration.ofSeconds(6));
     }
 
     private static Step.SendAttempt tried(Step step) {

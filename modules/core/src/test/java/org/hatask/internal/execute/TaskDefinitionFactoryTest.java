@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Retry;
@@ -669,6 +670,69 @@ class TaskDefinitionFactoryTest {
         assertThat(factory.definitions("desk", Keyed.class).values())
                 .extracting(TaskDefinition::group)
                 .containsExactly("");
+    }
+
+    @Test
+    void aTaskForAllNodesIsOnlyADirectVoidCall() {
+        class WithResult {
+            @HaTask(role = Role.ALL)
+            public int run() {
+                return 0;
+            }
+        }
+        class Durable {
+            @HaTask(role = Role.ALL, delivery = Delivery.DURABLE)
+            public void run() {}
+        }
+        class WithSchedule {
+            @HaTask(role = Role.ALL)
+            @Scheduled(fixedRate = 5000)
+            public void run() {}
+        }
+        class WithGroup {
+            @HaTask(role = Role.ALL, group = "g")
+            public void run() {}
+        }
+        class Balanced {
+            @HaTask(role = Role.ALL, balance = Balance.RANDOM)
+            public void run() {}
+        }
+        class Skipping {
+            @HaTask(role = Role.ALL, offRole = OffRole.SKIP)
+            public void run() {}
+        }
+        class Limited {
+            @HaTask(role = Role.ALL, limit = @Limit(concurrency = 1))
+            public void run() {}
+        }
+        class Urgent {
+            @HaTask(role = Role.ALL, priority = 1)
+            public void run() {}
+        }
+
+        assertRefused(WithResult.class, "role ALL", "Return void");
+        assertRefused(Durable.class, "role ALL", "direct task");
+        assertRefused(WithSchedule.class, "role ALL", "Remove @HaTask");
+        assertRefused(WithGroup.class, "role ALL", "Remove the group");
+        assertRefused(Balanced.class, "role ALL", "Remove balance");
+        assertRefused(Skipping.class, "role ALL", "Remove offRole");
+        assertRefused(Limited.class, "role ALL", "Remove the limit");
+        assertRefused(Urgent.class, "role ALL", "the priority");
+    }
+
+    @Test
+    void directCallsShareAnOrderOnlyWithDirectCallsToTheSameMaster() {
+        class Mixed {
+            @HaTask(role = Role.MASTER, limit = @Limit(name = "account", ordered = true))
+            public void direct(@TaskKey String account) {}
+
+            @HaTask(delivery = Delivery.DURABLE, limit = @Limit(name = "account", ordered = true))
+            public void stored(@TaskKey String account) {}
+        }
+
+        assertThatExceptionOfType(InvalidTaskException.class)
+                .isThrownBy(() -> DeclaredLimits.of(tasksOf(Mixed.class).values(), Map.of()))
+                .withMessageContaining("cannot share the order");
     }
 
     private static void assertRefused(Class<?> type, String problem, String cure) {

@@ -3,6 +3,8 @@ package org.hatask.internal.execute;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
+import org.hatask.AllNodesException;
 import org.hatask.HaTask;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
@@ -14,6 +16,7 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -40,6 +43,24 @@ class TaskExceptionCopyTest {
                 new TaskOutcomeUnknownException("m", "inner", "t1", "n3", null),
                 new TaskTimeoutException("m", "inner", "t1", "n3", null),
                 new RemoteTaskException("m", "inner", "n3", List.of("com.acme.DiskException"), null));
+    }
+
+    @Test
+    void copyKeepsTheFailureOfEachNode() {
+        Map<String, Throwable> failures = Map.of(
+                "n2",
+                new IllegalStateException("full"),
+                "n3",
+                new TaskTimeoutException("m", "inner", "t1", "n3", null));
+        var original = new AllNodesException("m", "inner", "t1", TaskOutcome.MAY_HAVE_RUN, failures, List.of("n1"));
+
+        byte[] json = codec.writeError(outer, Outcome.Failed.of(original));
+
+        assertThat(codec.readError(outer, json, "n2").error()).isInstanceOfSatisfying(AllNodesException.class, copy -> {
+            assertThat(copy.succeededNodes()).containsExactly("n1");
+            assertThat(copy.failures().get("n2")).hasMessage("full").isSameAs(copy.getCause());
+            assertThat(copy.failures().get("n3")).isInstanceOf(TaskTimeoutException.class);
+        });
     }
 
     @ParameterizedTest
