@@ -209,11 +209,11 @@ public record TaskRecord(
 
     /**
      * Returns the time from which the next attempt may no longer start, or null if there is no such time. This is {@link #expiresAt},
-     * unless the last attempt was interrupted or lost: such an attempt is always continued.
+     * unless the last attempt was interrupted or lost: such an attempt is always continued, unless the task was replaced since.
      */
     public @Nullable Instant latestStart() {
         TaskAttempt last = lastAttempt();
-        return last != null && last.wasInterruptedOrLost() ? null : expiresAt;
+        return last != null && last.number() > attemptsBefore && last.wasInterruptedOrLost() ? null : expiresAt;
     }
 
     /** Returns whether this is a schedule that keeps its state but does not run, because no node declares it under this name. */

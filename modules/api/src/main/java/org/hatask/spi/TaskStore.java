@@ -154,9 +154,10 @@ public interface TaskStore extends AutoCloseable {
      *
      * <ul>
      *   <li>If the owner is PENDING or in RETRY_WAIT, it keeps its id and gets the arguments, due time, time to live, key and priority of
-     *       the given task, and a new set of attempts.
+     *       the given task, and a new set of attempts. Its progress, checkpoint and failure are cleared, and its predecessor stays.
      *   <li>Otherwise the given task is stored and becomes the owner. If the former owner is LEASED or RUNNING, it is recorded as the
-     *       {@linkplain TaskFlow#predecessor predecessor}.
+     *       {@linkplain TaskFlow#predecessor predecessor}. A former owner that has never started passes on its own
+     *       predecessor.
      * </ul>
      *
      * @param task a record with version 0 and a new id

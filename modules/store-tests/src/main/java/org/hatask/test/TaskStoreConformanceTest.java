@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +29,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BinaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -937,6 +941,144 @@ public abstract class TaskStoreConformanceTest {
 
     private List<String> claimIds(ClaimRequest request) {
         return store.claim(request).stream().map(TaskRecord::id).toList();
+    }
+
+    // Replacing a waiting task
+
+    @Test
+    void replacingChangesAWaitingTaskInPlaceAndRejectsAStaleChange() {
+        assumeTrue(store.supportsFlowControl());
+        TaskRecord first = replaceWaiting("1");
+        TaskRecord update = task("mail")
+                .key("k")
+                .signature("(int)void")
+                .arguments("[2]")
+                .delay(Duration.ofHours(1))
+                .timeToLive(Duration.ofHours(2))
+                .maxAttempts(4)
+                .build(store)
+                .withFlow(new TaskFlow("shop", 3, false, null));
+
+        TaskRecord replaced = store.replaceWaiting(update);
+
+        assertThat(store.replace(List.of(cancel(first, store.now())))).containsExactly(false);
+        assertThat(find(first.id()))
+                .isEqualTo(replaced)
+                .usingRecursiveComparison()
+                .ignoringFields("id", "version", "submittedAt")
+                .isEqualTo(update);
+        assertThat(store.waiting()).containsExactly(new WaitingTasks("mail", "(int)void", 1));
+    }
+
+    @Test
+    void replacingStartsANewSetOfAttemptsWithItsOwnTimeToLive() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord running = start(replaceWaiting("1"));
+        change(lost(reported(running, "half", "1"), store.now(), "lost"));
+
+        TaskRecord replaced = store.replaceWaiting(task("mail")
+                .key("k")
+                .at(store.now().minusSeconds(60))
+                .timeToLive(Duration.ofSeconds(1))
+                .build(store));
+
+        assertThat(replaced)
+                .extracting(TaskRecord::id, TaskRecord::attemptsBefore, TaskRecord::nodeDeaths, TaskRecord::checkpoint)
+                .containsExactly(running.id(), 1, 0, null);
+        assertThat(store.outdated(10)).containsExactly(replaced);
+    }
+
+    @Test
+    void replacingAClaimedTaskStoresOneSuccessorThatWaitsForIt() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord running = start(replaceWaiting("1"));
+        change(cancel(replaceWaiting("2"), store.now()));
+        String successor = replaceWaiting("3").id();
+
+        TaskRecord replaced = replaceWaiting("4");
+
+        assertThat(replaced.id()).isEqualTo(successor).isNotEqualTo(running.id());
+        assertThat(replaced.flow().predecessor()).isEqualTo(running.id());
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+        change(succeeded(running, store.now(), "1"));
+        assertThat(store.prune(store.now().plusSeconds(60), 10)).isEqualTo(2);
+        assertThat(store.find("mail", "k")).contains(replaced);
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::arguments)
+                .containsExactly("4");
+    }
+
+    @Test
+    void replacingLeavesAParkedOrFailedTaskAsItIs() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord parked = change(parked(start(replaceWaiting("1")), store.now(), "bad arguments"));
+        TaskRecord failed = change(expired(replaceWaiting("2"), store.now()));
+        store.runMaintenance();
+
+        TaskRecord third = replaceWaiting("3");
+
+        assertThat(store.find(List.of(parked.id(), failed.id(), third.id())))
+                .containsExactlyInAnyOrder(parked, failed, third);
+        assertThat(third.flow()).isEqualTo(TaskFlow.NONE);
+        assertThat(submit(task("mail").key("k").build(store))).isEqualTo(third);
+    }
+
+    @Test
+    void replacingFromManyThreadsStoresOneTaskAndOneSuccessor() throws Exception {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> first = inParallel(6, number -> replaceWaiting("" + number).id());
+        assertThat(first).containsOnly(start(find(first.get(0))).id());
+
+        List<String> second =
+                inParallel(6, number -> replaceWaiting("" + number).id());
+
+        assertThat(second).containsOnly(second.get(0)).doesNotContain(first.get(0));
+    }
+
+    @Test
+    void replacingDuringClaimsNeverLosesAnUpdateOrOverlapsTwoRuns() throws Exception {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        Map<String, TaskRecord> lastWritten = new ConcurrentHashMap<>();
+        Map<String, String> executed = new ConcurrentHashMap<>();
+        CountDownLatch replacing = new CountDownLatch(2);
+        inParallel(4, number -> {
+            if (number < 2) {
+                try {
+                    IntStream.range(0, 25)
+                            .mapToObj(i -> replaceWaiting(number + "/" + i))
+                            .forEach(task -> lastWritten.merge(
+                                    task.id(),
+                                    task,
+                                    BinaryOperator.maxBy(Comparator.comparingLong(TaskRecord::version))));
+                } finally {
+                    replacing.countDown();
+                }
+            }
+            while (number >= 2 && (replacing.getCount() > 0 || !store.waiting().isEmpty())) {
+                for (TaskRecord task : store.claim(request("w.1", ALL, 10))) {
+                    assertThat(store.heldBy("w.1")).extracting(TaskRecord::id).containsOnly(task.id());
+                    executed.put(task.id(), task.arguments());
+                    change(succeeded(task, store.now(), "1"));
+                }
+            }
+            return number;
+        });
+
+        assertThat(executed).hasSameSizeAs(lastWritten);
+        lastWritten.forEach((id, task) -> assertThat(executed).containsEntry(id, task.arguments()));
+    }
+
+    private TaskRecord replaceWaiting(String arguments) {
+        return store.replaceWaiting(task("mail").key("k").arguments(arguments).build(store));
+    }
+
+    private TaskRecord start(TaskRecord task) {
+        return change(task.leasedTo(new Lease("w.1", "n1")).started(store.now(), 0, NodeLoss.RERUN));
     }
 
     // Fixtures

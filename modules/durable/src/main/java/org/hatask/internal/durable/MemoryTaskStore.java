@@ -92,6 +92,24 @@ public final class MemoryTaskStore implements TaskStore {
         return stored;
     }
 
+    @Override
+    public TaskRecord replaceWaiting(TaskRecord task) {
+        limit.requireAllowed(List.of(task));
+        String key = Objects.requireNonNull(task.key());
+        TaskRecord next;
+        synchronized (this) {
+            next = find(task.task(), key)
+                    .map(owner -> Transitions.replaceWaiting(owner, task))
+                    .orElse(task);
+            if (!replace(next)) {
+                idByIdempotencyKey.remove(keyOf(task.task(), key));
+                insertIfAbsent(next);
+            }
+        }
+        listeners.forEach(Runnable::run);
+        return next.withVersion(next.version() + 1);
+    }
+
     private static String keyOf(String task, String key) {
         return task + " " + key;
     }
@@ -285,7 +303,7 @@ public final class MemoryTaskStore implements TaskStore {
             tasks.remove(task.id());
             index.remove(task);
             if (task.key() != null) {
-                idByIdempotencyKey.remove(keyOf(task.task(), task.key()));
+                idByIdempotencyKey.remove(keyOf(task.task(), task.key()), task.id());
             }
         }
         lanes.prune(prunedTasks, now());

@@ -9,10 +9,12 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
 import org.hatask.spi.Lease;
 import org.hatask.spi.StoredRecurrence;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
@@ -54,9 +56,11 @@ public final class Transitions {
         return edit(task, draft -> {
             draft.discardAttempt();
             // The state matters, because the JDBC store derives from the state whether the time to live applies.
-            boolean isRetry = task.failures() > 0
-                    && !draft.attempts.isEmpty()
-                    && !draft.attempts.get(draft.attempts.size() - 1).wasInterruptedOrLost();
+            TaskAttempt last = draft.attempts.isEmpty() ? null : draft.attempts.get(draft.attempts.size() - 1);
+            boolean isRetry = last != null
+                    && (last.number() > task.attemptsBefore()
+                            ? task.failures() > 0 && !last.wasInterruptedOrLost()
+                            : task.expiresAt() != null);
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
             draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
         });
@@ -256,6 +260,44 @@ public final class Transitions {
             draft.endedAt = null;
             draft.cancelRequested = false;
         });
+    }
+
+    /**
+     * Returns the record that {@link TaskStore#replaceWaiting} writes: the changed owner if the owner waits, and otherwise the new task.
+     *
+     * @param owner the task that has the idempotency key of the new task
+     * @throws TaskStoreException if the owner is a schedule
+     */
+    public static TaskRecord replaceWaiting(TaskRecord owner, TaskRecord task) {
+        if (owner.recurrence() != null) {
+            throw new TaskStoreException(
+                    "Task " + task.task() + " was not submitted: its idempotency key belongs to the schedule "
+                            + owner.id() + ". Use another key.",
+                    null);
+        }
+        // A successor that was cancelled before its start passes on its predecessor, which may still run.
+        String inherited =
+                isWaiting(owner) || owner.attempt() == 0 ? owner.flow().predecessor() : null;
+        TaskFlow flow = task.flow();
+        TaskRecord next = task.withFlow(new TaskFlow(
+                flow.key(), flow.priority(), flow.ordered(), owner.state().isHeld() ? owner.id() : inherited));
+        if (!isWaiting(owner)) {
+            return next;
+        }
+        MutableRecord draft = new MutableRecord(next);
+        draft.version = owner.version();
+        // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still runs.
+        draft.attempts.addAll(owner.attempts());
+        draft.attemptsBefore = owner.attempt();
+        draft.failedAt = owner.failedAt();
+        // After an attempt, the JDBC store applies the time to live only in RETRY_WAIT.
+        draft.state = owner.attempt() == 0 ? TaskState.PENDING : TaskState.RETRY_WAIT;
+        return draft.toRecord(owner, next);
+    }
+
+    /** Returns whether the task is PENDING or in RETRY_WAIT. */
+    public static boolean isWaiting(TaskRecord task) {
+        return task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT;
     }
 
     /** Skips a run that was missed: LEASED or RUNNING → PENDING, or CANCELLED if the schedule was removed. Called by the worker. */
@@ -523,12 +565,17 @@ public final class Transitions {
         }
 
         TaskRecord toRecord(TaskRecord before) {
+            return toRecord(before, before);
+        }
+
+        /** Takes the identity from {@code before}, and the arguments and the flow from {@code call}. */
+        TaskRecord toRecord(TaskRecord before, TaskRecord call) {
             return new TaskRecord(
                     before.id(),
                     version,
                     before.task(),
                     signature,
-                    before.arguments(),
+                    call.arguments(),
                     state,
                     before.submittedAt(),
                     before.submittedBy(),
@@ -549,7 +596,7 @@ public final class Transitions {
                     endedAt,
                     failedAt,
                     recurrence == null ? corruptRecurrence : recurrence.toStored(),
-                    before.flow());
+                    call.flow());
         }
     }
 }

@@ -3,9 +3,13 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TransactionScope;
@@ -34,6 +38,9 @@ final class ApplicationTransaction {
 
     /** The location of the table that the nodes poll for tasks. Read on first use, always with the same result. */
     private volatile @Nullable Location polledLocation;
+
+    /** See {@link Joinable#lockedTasks}. A transaction manager creates a holder for each transaction. */
+    private final Map<ConnectionHolder, Set<String>> lockedTasks = Collections.synchronizedMap(new WeakHashMap<>());
 
     ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections, JdbcStoreSettings settings) {
         this.dataSource = withoutProxies(dataSource);
@@ -106,6 +113,11 @@ final class ApplicationTransaction {
         private Joinable(DataSource boundDataSource, ConnectionHolder holder) {
             this.boundDataSource = boundDataSource;
             this.holder = holder;
+        }
+
+        /** Returns the modifiable set in which a {@link TaskReplacement} records the rows that this transaction has locked. */
+        Set<String> lockedTasks() {
+            return lockedTasks.computeIfAbsent(holder, any -> new HashSet<>());
         }
 
         /**

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.TaskRecord;
@@ -38,6 +39,11 @@ record IdempotencyKey(String task, String key) implements Comparable<Idempotency
     /** Returns the value in the key table. MySQL stores bytes, because it ignores trailing spaces when it compares texts. */
     Object storedKey(Database database) {
         return database == Database.MYSQL ? key.getBytes(StandardCharsets.UTF_8) : key;
+    }
+
+    /** Returns the parameters {@code task}, {@code key} and {@code id} for a row of the key table. */
+    Map<String, ?> row(Database database, String ownerId) {
+        return Map.of("task", task, "key", storedKey(database), "id", ownerId);
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -215,15 +216,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         if (tasks.isEmpty()) {
             return List.of();
         }
-        limit.requireAllowed(tasks);
-        for (TaskRecord task : tasks) {
-            if (task.key() != null && task.key().indexOf('\0') >= 0) {
-                throw new TaskStoreException(
-                        "The idempotency key of task " + task.task()
-                                + " contains the character NUL, which databases cannot store. Use another key.",
-                        null);
-            }
-        }
+        requireStorable(tasks);
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
@@ -235,16 +228,41 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         if (tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL) {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
-        return tasks.stream().anyMatch(task -> task.key() != null) ? insertWithKeys(tasks) : insert(tasks);
+        return tasks.stream().anyMatch(task -> task.key() != null)
+                ? withKeyPermit(tasks.get(0), () -> insert(tasks))
+                : insert(tasks);
+    }
+
+    @Override
+    public TaskRecord replaceWaiting(TaskRecord task) {
+        requireStorable(List.of(task));
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        if (joinable != null) {
+            return joinable.write(task.task(), new TaskReplacement(task, connections, joinable.lockedTasks())::write);
+        }
+        return withKeyPermit(
+                task, () -> connections.runInTransaction(new TaskReplacement(task, connections, null)::write));
+    }
+
+    private void requireStorable(List<TaskRecord> tasks) {
+        limit.requireAllowed(tasks);
+        for (TaskRecord task : tasks) {
+            if (task.key() != null && task.key().indexOf('\0') >= 0) {
+                throw new TaskStoreException(
+                        "The idempotency key of task " + task.task()
+                                + " contains the character NUL, which databases cannot store. Use another key.",
+                        null);
+            }
+        }
     }
 
     /**
      * Inserts tasks that have idempotency keys. Such an insert waits for any open transaction that has submitted the
      * same key, and could occupy all connections. A semaphore therefore keeps one connection free of such inserts.
      */
-    private List<TaskRecord> insertWithKeys(List<TaskRecord> tasks) {
+    private <T> T withKeyPermit(TaskRecord first, Supplier<T> insert) {
         Duration timeout = connections.settings().statementTimeout();
-        String failure = "Task " + tasks.get(0).task() + " was not submitted: ";
+        String failure = "Task " + first.task() + " was not submitted: ";
         try {
             if (!keyedInsertPermits.tryAcquire()
                     && !keyedInsertPermits.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -260,7 +278,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
                     failure + "the thread was interrupted while it waited for a connection.", e);
         }
         try {
-            return insert(tasks);
+            return insert.get();
         } finally {
             keyedInsertPermits.release();
         }

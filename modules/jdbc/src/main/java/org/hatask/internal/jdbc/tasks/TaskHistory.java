@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,8 +72,9 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String DELETE = "DELETE FROM {tasks} WHERE id = :id";
     private static final String DELETE_FROM_HISTORY = "DELETE FROM {history} WHERE id = :id";
 
+    /** Keeps a key that a {@link TaskReplacement} has passed on to another task. */
     private static final String DELETE_KEY =
-            "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
+            "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key AND id = :id";
 
     private static final String DELETE_FOR_RETRY = """
             DELETE FROM {history}
@@ -145,9 +147,12 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 row -> new Expired(
                         row.getString("id"),
                         IdempotencyKey.of(row.getString("task"), row.getString("idempotency_key"))));
-        List<IdempotencyKey> keys =
-                expired.stream().flatMap(task -> task.key().stream()).sorted().toList();
-        session.batch(DELETE_KEY, keys, key -> Map.of("task", key.task(), "key", key.storedKey(session.database())));
+        List<Map<String, ?>> keys = expired.stream()
+                .filter(task -> task.key().isPresent())
+                .sorted(Comparator.comparing(task -> task.key().orElseThrow()))
+                .<Map<String, ?>>map(task -> task.key().orElseThrow().row(session.database(), task.id()))
+                .toList();
+        session.batch(DELETE_KEY, keys, row -> row);
         session.batch(deleteSql, expired, task -> Map.of("id", task.id()));
         return expired.size();
     }

@@ -15,7 +15,7 @@ import org.hatask.spi.TaskRecord;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a
- * key <em>owns</em> the key. The idempotency keys have their own table, which enforces their uniqueness. A key stays in
+ * key <em>owns</em> the key, until a {@link TaskReplacement} stores another. The idempotency keys have their own table, which enforces their uniqueness. A key stays in
  * that table when its task moves to the {@linkplain TaskHistory history table}.
  */
 final class TaskInsertion {
@@ -24,7 +24,7 @@ final class TaskInsertion {
      * The maximum number of attempts to insert the keys. The periodic cleanup may delete a finished task after its key
      * was found, and the key is then inserted again.
      */
-    private static final int MAX_ATTEMPTS = 3;
+    static final int MAX_ATTEMPTS = 3;
 
     private static final String INSERT_INTO =
             "INSERT INTO {tasks} (cluster, " + Column.join(Column.ALL, Column::name) + ")";
@@ -38,7 +38,7 @@ final class TaskInsertion {
             INSERT_INTO + " SELECT {cluster}, * FROM unnest(" + Column.join(Column.ALL, Column::arrayParameter) + ")";
 
     /** Inserts a key, and skips an existing key if the database {@link Database#ignoresDuplicates}. */
-    private static final String INSERT_KEY = """
+    static final String INSERT_KEY = """
             INSERT INTO {keys} (cluster, task, idempotency_key, id) VALUES ({cluster}, :task, :key, :id)
             {postgresql ON CONFLICT (cluster, task, idempotency_key) DO NOTHING}
             {mysql ON DUPLICATE KEY UPDATE id = id}
@@ -125,15 +125,19 @@ final class TaskInsertion {
                 return owners;
             }
             if (attempt == MAX_ATTEMPTS) {
-                throw new TaskStoreException(
-                        "The submission failed, because an existing task with the same idempotency key cannot be "
-                                + "read. Its id is one of "
-                                + earlierOwnerIds
-                                + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
-                                + session.dialect().sql("{keys}") + ".",
-                        null);
+                throw unreadableOwner(earlierOwnerIds, session);
             }
         }
+    }
+
+    static TaskStoreException unreadableOwner(List<String> ids, SqlSession session) {
+        return new TaskStoreException(
+                "The submission failed, because an existing task with the same idempotency key cannot be "
+                        + "read. Its id is one of "
+                        + ids
+                        + ". Check the log for a missing encryption key. Otherwise fix the task, or delete it and its row in "
+                        + session.dialect().sql("{keys}") + ".",
+                null);
     }
 
     private List<TaskRecord> find(SqlSession session, List<String> ids) throws SQLException {
@@ -148,8 +152,7 @@ final class TaskInsertion {
     private void insertKeys(SqlSession session) throws SQLException {
         Database database = session.database();
         List<Map<String, ?>> rows = new ArrayList<>();
-        firstByKey.forEach(
-                (key, task) -> rows.add(Map.of("task", key.task(), "key", key.storedKey(database), "id", task.id())));
+        firstByKey.forEach((key, task) -> rows.add(key.row(database, task.id())));
         if (database.ignoresDuplicates()) {
             session.batch(INSERT_KEY, rows, row -> row);
             return;

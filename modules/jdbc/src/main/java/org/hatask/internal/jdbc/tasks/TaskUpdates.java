@@ -23,9 +23,7 @@ import org.hatask.spi.TaskRecord;
 record TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
 
     /** Expects the parameters from {@link Column#values}. */
-    static final String UPDATE = "UPDATE {tasks} SET "
-            + Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = :" + column.name())
-            + " WHERE id = :id AND version = :oldVersion";
+    static final String UPDATE = update(Column.UPDATED_COLUMNS);
 
     /** Locks the rows and reads their versions. {@code {primaryKey}} is an index hint for MySQL. */
     private static final String LOCK_VERSIONS =
@@ -67,6 +65,12 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             RETURNING id
             """.formatted(
                     CHANGES, JOIN_ROW_WITH_EXPECTED_VERSION, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
+
+    /** Returns the statement that writes these columns of one task, if its row still has the version that was read. */
+    static String update(List<Column> columns) {
+        return "UPDATE {tasks} SET " + Column.join(columns, column -> column.name() + " = :" + column.name())
+                + " WHERE id = :id AND version = :oldVersion";
+    }
 
     private static String newestValue(Column column) {
         return (Column.UPDATED_COLUMNS.contains(column) ? "c." : "ended.") + column.name();

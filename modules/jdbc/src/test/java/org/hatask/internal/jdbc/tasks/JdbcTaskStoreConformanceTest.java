@@ -9,8 +9,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,15 +25,19 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
+import org.hatask.Timing;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
+import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.ClaimRequest;
@@ -474,6 +480,105 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             status.setRollbackOnly();
         });
         assertThat(store.find(List.of(task.id()))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            ints = {
+                Connection.TRANSACTION_READ_COMMITTED,
+                Connection.TRANSACTION_REPEATABLE_READ,
+                Connection.TRANSACTION_SERIALIZABLE
+            })
+    void replacingFollowsTheOutcomeOfTheTransactionAndHidesTheTaskFromClaims(int isolation) {
+        register("w.1");
+        TaskRecord first = replaceWaiting("k", "1");
+        transaction.setIsolationLevel(isolation);
+        transaction.executeWithoutResult(status -> {
+            replaceWaiting("k", "2");
+            status.setRollbackOnly();
+        });
+        assertThat(find(first.id())).isEqualTo(first);
+
+        transaction.executeWithoutResult(status -> {
+            Object savepoint = status.createSavepoint();
+            replaceWaiting("k", "3");
+            status.rollbackToSavepoint(savepoint);
+            List.of("4", "5").forEach(arguments -> List.of("k", "new").forEach(key -> replaceWaiting(key, arguments)));
+            assertThat(inOtherThread(() -> newest.claim(request("w.1", ALL, 10))))
+                    .isEmpty();
+        });
+
+        assertThat(find(first.id()).arguments()).isEqualTo("5");
+        assertThat(newest.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::arguments)
+                .containsExactly("5", "5");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            ints = {
+                Connection.TRANSACTION_READ_COMMITTED,
+                Connection.TRANSACTION_REPEATABLE_READ,
+                Connection.TRANSACTION_SERIALIZABLE
+            })
+    void replacingATaskThatWasClaimedAfterTheSnapshotDoesNotBlockItsResult(int isolation) {
+        register("w.1");
+        TaskRecord first = replaceWaiting("k", "1");
+        transaction.setIsolationLevel(isolation);
+        transaction.executeWithoutResult(status -> {
+            jdbc.queryForList("SELECT * FROM application");
+            jdbc.queryForList("SELECT * FROM ha_task_key");
+            TaskRecord running =
+                    inOtherThread(() -> newest.claim(request("w.1", ALL, 1))).get(0);
+
+            assertThat(replaceWaiting("k", "2").flow().predecessor()).isEqualTo(first.id());
+
+            inOtherThread(() -> change(Transitions.markSucceeded(running, newest.now(), "1")));
+        });
+        assertThat(pending(newest)).extracting(TaskRecord::arguments).containsExactly("2");
+    }
+
+    @Test
+    void replacingATaskThatIsBeingClaimedDoesNotBlockItsResult() throws Exception {
+        TaskRecord first = replaceWaiting("k", "1");
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        try (Connection claim = pool.getConnection();
+                Statement statement = claim.createStatement()) {
+            claim.setAutoCommit(false);
+            statement.execute("UPDATE ha_task SET state = 'LEASED', worker = 'w.1', node_id = 'n1', version = 2");
+            Future<?> replacing = thread.submit(() -> transaction.executeWithoutResult(status -> {
+                assertThat(replaceWaiting("k", "2").flow().predecessor()).isEqualTo(first.id());
+                inOtherThread(() -> change(Transitions.cancel(find(first.id()), newest.now())));
+            }));
+            assertThatExceptionOfType(TimeoutException.class)
+                    .isThrownBy(() -> replacing.get(300, TimeUnit.MILLISECONDS));
+            claim.commit();
+            replacing.get(60, TimeUnit.SECONDS);
+        } finally {
+            thread.shutdownNow();
+        }
+    }
+
+    @Test
+    void replacingRefusesAKeyThatPointsToAnotherTaskOrASchedule() {
+        TaskRecord other = replaceWaiting("other", "1");
+        replaceWaiting("k", "1");
+        jdbc.update("UPDATE ha_task_key SET id = ?", other.id());
+        Recurrence daily = Recurrence.create(
+                List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", newest.now(), null);
+        submit(Transitions.newSchedule("s", "mail", SIGNATURE, daily, newest.now(), "n1", "daily", 1));
+
+        assertThatExceptionOfType(TaskStoreException.class)
+                .isThrownBy(() -> replaceWaiting("k", "2"))
+                .withMessageContaining("cannot be read");
+        assertThatExceptionOfType(TaskStoreException.class)
+                .isThrownBy(() -> replaceWaiting("daily", "2"))
+                .withMessageContaining("schedule");
+        assertThat(find(other.id())).isEqualTo(other);
+    }
+
+    private TaskRecord replaceWaiting(String key, String arguments) {
+        return newest.replaceWaiting(task("mail").key(key).arguments(arguments).build(newest));
     }
 
     // Pools and drivers

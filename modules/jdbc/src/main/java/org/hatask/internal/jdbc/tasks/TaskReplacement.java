@@ -1,0 +1,137 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.spi.TaskRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@link JdbcTaskStore#replaceWaiting} for one task. The lock on the row of the {@link IdempotencyKey}
+ * serializes the replacements of a key. The lock on the row of a waiting owner makes claims skip the owner until the
+ * commit.
+ *
+ * <p>A transaction of the application must never keep a lock on a claimed task, because the worker writes the results
+ * of many tasks in one batch. A condition on the state is not enough: all databases may keep the lock on a row that
+ * no longer matches.
+ *
+ * @param lockedByApplication the ids of the tasks that the application's transaction has locked in earlier
+ *     replacements; null in a transaction of the store
+ */
+record TaskReplacement(
+        TaskRecord task,
+        TaskStoreConnections connections,
+        @Nullable Set<String> lockedByApplication) {
+
+    private static final String KEY_ROW = "WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
+    private static final String LOCK_KEY = "SELECT id FROM {keys} " + KEY_ROW + " FOR UPDATE";
+    private static final String CHANGE_OWNER = "UPDATE {keys} SET id = :id " + KEY_ROW;
+
+    private static final String SELECT_OWNER =
+            "SELECT {columns}, worker, node_id FROM {tasks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
+    private static final String LOCK_OWNER = SELECT_OWNER + " FOR UPDATE";
+    private static final String SHARE_OWNER_IN_MYSQL = SELECT_OWNER + " LOCK IN SHARE MODE";
+
+    private static final String OVERWRITE = TaskUpdates.update(
+            Column.ALL.stream().filter(column -> !column.name().equals("id")).toList());
+
+    /** Returns the record that owns the key afterwards. */
+    TaskRecord write(SqlSession session) throws SQLException {
+        IdempotencyKey key = IdempotencyKey.of(task).orElseThrow();
+        Map<String, ?> keyRow = key.row(session.database(), task.id());
+        for (int attempt = 1; ; attempt++) {
+            session.database()
+                    .insertIfAbsent(session.connection(), () -> session.update(TaskInsertion.INSERT_KEY, keyRow));
+            List<String> ids = session.query(LOCK_KEY, keyRow, row -> row.getString("id"));
+            if (ids.contains(task.id())) {
+                return write(session, TaskInsertion.INSERT, task);
+            }
+            Optional<TaskRecord> owner = ids.isEmpty() ? Optional.empty() : owner(session, ids.get(0));
+            // Encryption does not protect the table of idempotency keys, so a forged row may point to another task.
+            if (owner.flatMap(IdempotencyKey::of).equals(Optional.of(key))) {
+                TaskRecord next = Transitions.replaceWaiting(owner.orElseThrow(), task);
+                if (!next.id().equals(task.id())) {
+                    return write(session, OVERWRITE, next);
+                }
+                session.update(CHANGE_OWNER, keyRow);
+                return write(session, TaskInsertion.INSERT, next);
+            }
+            if (attempt == TaskInsertion.MAX_ATTEMPTS) {
+                throw TaskInsertion.unreadableOwner(ids, session);
+            }
+        }
+    }
+
+    private TaskRecord write(SqlSession session, String sql, TaskRecord next) throws SQLException {
+        session.update(sql, connections.values(Column.ALL, next));
+        return next.withVersion(next.version() + 1);
+    }
+
+    /** Returns the current state of the owner, and locks the owner if it waits. Empty if the owner cannot be read. */
+    private Optional<TaskRecord> owner(SqlSession session, String id) throws SQLException {
+        if (lockedByApplication == null) {
+            return lock(session, LOCK_OWNER, id);
+        }
+        boolean mySql = session.database() == Database.MYSQL;
+        // A transaction with a snapshot fails if it locks a row that a claim has changed since.
+        if (mySql || session.connection().getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
+            Optional<TaskRecord> committed = connections.runAutoCommit(own -> find(own, id));
+            if (committed.isPresent() && !waits(committed)) {
+                return committed;
+            } else if (committed.isPresent() && mySql && !lockedByApplication.contains(id)) {
+                Optional<TaskRecord> owner = connections.runInTransaction(own -> handOverLock(own, session, id));
+                if (waits(owner)) {
+                    lockedByApplication.add(id);
+                }
+                return owner;
+            }
+        }
+        Savepoint before = session.connection().setSavepoint();
+        Optional<TaskRecord> owner = lock(session, LOCK_OWNER, id);
+        if (!waits(owner)) {
+            session.connection().rollback(before);
+        }
+        session.connection().releaseSavepoint(before);
+        return owner;
+    }
+
+    /**
+     * MySQL keeps a lock despite a rollback to a savepoint. So the store checks the state under a shared lock of its
+     * own, and keeps that lock until the application's transaction has one too.
+     */
+    private Optional<TaskRecord> handOverLock(SqlSession own, SqlSession application, String id) throws SQLException {
+        Optional<TaskRecord> owner = lock(own, SHARE_OWNER_IN_MYSQL, id);
+        try {
+            return waits(owner) ? lock(application, SHARE_OWNER_IN_MYSQL, id) : owner;
+        } catch (SQLException e) {
+            // The store would repeat its own transaction after this error, although the application's has failed.
+            throw connections.translate(e);
+        }
+    }
+
+    private Optional<TaskRecord> lock(SqlSession session, String sql, String id) throws SQLException {
+        List<TaskRecord> locked = new TaskRows(session, connections.encryptedColumns())
+                .select(sql, Map.of("id", id))
+                .tasks();
+        // A task in the history is finished. If an operator has just retried the task, the next attempt locks it.
+        return locked.isEmpty()
+                ? find(session, id).filter(found -> found.state().isFinal())
+                : Optional.of(locked.get(0));
+    }
+
+    private Optional<TaskRecord> find(SqlSession session, String id) throws SQLException {
+        return new TaskRows(session, connections.encryptedColumns())
+                .find(List.of(id), true).tasks().stream().findFirst();
+    }
+
+    private static boolean waits(Optional<TaskRecord> task) {
+        return task.filter(Transitions::isWaiting).isPresent();
+    }
+}
