@@ -15,6 +15,7 @@
     <!-- The libraries that the benchmarks compare with. No published module depends on them. -->
     <db-scheduler.version>16.7.1</db-scheduler.version>
     <jobrunr.version>8.3.1</jobrunr.version>
+    <dbos.version>1.1.0-m6</dbos.version>
     <dubbo.version>3.3.6</dubbo.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <ignite.version>2.18.0</ignite.version>
@@ -71,6 +72,11 @@
       <groupId>org.jobrunr</groupId>
       <artifactId>jobrunr</artifactId>
       <version>${jobrunr.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.dbos</groupId>
+      <artifactId>transact</artifactId>
+      <version>${dbos.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.dubbo</groupId>

@@ -29,7 +29,7 @@ public final class Benchmarks {
               node-death  failed and delayed calls when one of three servers is killed
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)
-              durable     durable tasks submitted and completed per second, compared with db-scheduler and JobRunr
+              durable     durable tasks submitted and completed per second, with and without limits, compared with db-scheduler, JobRunr, DBOS
               masters     fenced writes per second with one master and with many, and delays when a node is killed
               growth      load on ZooKeeper and on each node as the cluster grows
               starter     overhead of the starter in a plain web application: startup, heap, threads, classes

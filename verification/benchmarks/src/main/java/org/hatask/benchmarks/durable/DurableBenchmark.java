@@ -33,27 +33,40 @@ public final class DurableBenchmark {
     private static final String ARGUMENT = "an order of a hundred shares, for one desk";
     private static final int BATCH_SIZE = 100;
 
-    /** The number of unmeasured rounds. With fewer, JIT compilation dominates the result. */
-    private static final int WARM_UP_ROUNDS = 2;
-
-    private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(2);
+    private static final List<String> SCENARIOS = List.of("plain", "concurrency", "order", "rate", "claim");
 
     private final Options options;
     private final PostgreSql server;
     private final Rounds rounds = new Rounds();
 
-    private record Options(int rounds, int tasks, int threads, int submitters, int millis, Set<String> only) {
+    /** @param warmUpRounds the number of unmeasured rounds. With fewer than two, JIT compilation dominates the result */
+    record Options(
+            int rounds,
+            int warmUpRounds,
+            int tasks,
+            int threads,
+            int submitters,
+            int millis,
+            Set<String> only,
+            Set<String> scenarios,
+            FlowBenchmark.FlowOptions flow) {
 
         static Options of(Arguments arguments) {
             Options options = new Options(
                     arguments.number("rounds", 3, 1),
+                    arguments.number("warm-up", 2, 0),
                     arguments.number("tasks", 3000, BATCH_SIZE),
                     arguments.number("threads", 16, 1),
                     arguments.number("submitters", 16, 1),
                     arguments.number("millis", 0, 0),
                     Set.of(arguments
-                            .text("only", "jdbc,zookeeper,memory,db-scheduler,jobrunr")
-                            .split(",")));
+                            .text("only", "jdbc,zookeeper,memory,db-scheduler,jobrunr,dbos")
+                            .split(",")),
+                    Set.of(arguments.text("scenarios", "plain").split(",")),
+                    FlowBenchmark.FlowOptions.of(arguments));
+            if (!SCENARIOS.containsAll(options.scenarios())) {
+                throw new IllegalArgumentException("--scenarios must be a selection from " + SCENARIOS + ".");
+            }
             arguments.rejectUnknownOptions();
             return options;
         }
@@ -85,16 +98,19 @@ public final class DurableBenchmark {
                 Runtime.getRuntime().availableProcessors(),
                 load(),
                 options.rounds(),
-                WARM_UP_ROUNDS,
+                options.warmUpRounds(),
                 options.tasks(),
                 options.threads(),
                 options.submitters(),
                 options.millis());
-        for (int round = 1 - WARM_UP_ROUNDS; round <= options.rounds(); round++) {
-            System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
-            measureAll(round > 0);
+        if (options.scenarios().contains("plain")) {
+            for (int round = 1 - options.warmUpRounds(); round <= options.rounds(); round++) {
+                System.out.printf(Locale.ROOT, "round %d, load %.1f%n", round, load());
+                measureAll(round > 0);
+            }
+            print();
         }
-        print();
+        new FlowBenchmark(options, server).run();
         System.out.printf(
                 Locale.ROOT, "A single commit now takes %.2f ms, load %.1f.%n", server.commitMillis(), load());
     }
@@ -189,7 +205,7 @@ public final class DurableBenchmark {
         /** Measures the execution of the submitted tasks, from the first start until the last completion is stored. */
         double measureBacklog() throws Exception {
             contender.resume();
-            awaitCompletion(tasks);
+            Work.awaitCompletion(tasks, contender::unfinished);
             return perSecond(tasks, Work.firstNanos());
         }
 
@@ -198,7 +214,7 @@ public final class DurableBenchmark {
             Work.reset();
             long start = System.nanoTime();
             submit(count, 1);
-            awaitCompletion(count);
+            Work.awaitCompletion(count, contender::unfinished);
             return perSecond(count, start);
         }
 
@@ -212,7 +228,7 @@ public final class DurableBenchmark {
                     IntStream.range(0, atOnce).mapToObj(i -> ARGUMENT).toList();
             AtomicInteger left = new AtomicInteger(count / atOnce);
             long start = System.nanoTime();
-            inThreads(() -> {
+            inThreads(options.submitters(), () -> {
                 while (left.getAndDecrement() > 0) {
                     if (atOnce == 1) {
                         contender.submit(ARGUMENT);
@@ -224,31 +240,17 @@ public final class DurableBenchmark {
             });
             return perSecond(count / atOnce * atOnce, start);
         }
-
-        private void awaitCompletion(int count) throws Exception {
-            long end = System.nanoTime() + COMPLETION_TIMEOUT.toNanos();
-            while (Work.calls() < count || contender.unfinished() > 0) {
-                if (System.nanoTime() - end > 0) {
-                    throw new IllegalStateException("Of " + count + " tasks, " + Work.calls() + " were executed in "
-                            + COMPLETION_TIMEOUT + " and " + contender.unfinished() + " have not finished.");
-                }
-                Thread.sleep(2);
-            }
-            if (Work.calls() != count) {
-                throw new IllegalStateException(Work.calls() + " calls for " + count + " tasks");
-            }
-        }
     }
 
-    private static double perSecond(int tasks, long sinceNanos) {
+    static double perSecond(int tasks, long sinceNanos) {
         return tasks * 1e9 / (System.nanoTime() - sinceNanos);
     }
 
-    private void inThreads(Callable<?> work) throws Exception {
-        ExecutorService pool = Executors.newFixedThreadPool(options.submitters());
+    static void inThreads(int threads, Callable<?> work) throws Exception {
+        ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             List<Callable<Object>> calls = new ArrayList<>();
-            for (int i = 0; i < options.submitters(); i++) {
+            for (int i = 0; i < threads; i++) {
                 calls.add(work::call);
             }
             for (Future<Object> call : pool.invokeAll(calls)) {

@@ -48,7 +48,8 @@ final class HaTaskNode implements DurableContender {
     private final HaTasks tasks;
     private final TaskManager manager;
 
-    private HaTaskNode(String store, DataSource dataSource, int threads) throws Exception {
+    private HaTaskNode(String store, DataSource dataSource, int threads, List<Class<?>> beans, List<String> settings)
+            throws Exception {
         zooKeeperData = Files.createTempDirectory("ha-benchmark-zookeeper-");
         List<String> properties = new ArrayList<>(List.of(
                 "spring.application.name=benchmark",
@@ -62,10 +63,12 @@ final class HaTaskNode implements DurableContender {
                 "ha.durable.concurrency=" + threads,
                 "ha.executor.threads=" + threads,
                 "ha.task-store.type=" + store));
+        properties.addAll(settings);
         if (dataSource == null) {
             properties.add("spring.autoconfigure.exclude=" + DataSourceAutoConfiguration.class.getName());
         }
         context = new SpringApplicationBuilder(Application.class)
+                .sources(beans.toArray(Class<?>[]::new))
                 .web(WebApplicationType.SERVLET)
                 .properties(properties.toArray(String[]::new))
                 .initializers(starting -> {
@@ -86,17 +89,27 @@ final class HaTaskNode implements DurableContender {
     }
 
     static HaTaskNode inMemory(int threads) throws Exception {
-        return new HaTaskNode("memory", null, threads);
+        return new HaTaskNode("memory", null, threads, List.of(), List.of());
     }
 
     static HaTaskNode inZooKeeper(int threads) throws Exception {
-        return new HaTaskNode("zookeeper", null, threads);
+        return new HaTaskNode("zookeeper", null, threads, List.of(), List.of());
     }
 
     static HaTaskNode inDatabase(DataSource dataSource, int threads) throws Exception {
+        return inDatabase(dataSource, threads, List.of(), List.of());
+    }
+
+    /** Starts a node with additional beans and properties. */
+    static HaTaskNode inDatabase(DataSource dataSource, int threads, List<Class<?>> beans, List<String> settings)
+            throws Exception {
         new ResourceDatabasePopulator(new ClassPathResource("org/hatask/durable/jdbc/schema-postgresql.sql"))
                 .execute(dataSource);
-        return new HaTaskNode("jdbc", dataSource, threads);
+        return new HaTaskNode("jdbc", dataSource, threads, beans, settings);
+    }
+
+    <T> T bean(Class<T> type) {
+        return context.getBean(type);
     }
 
     @Override
