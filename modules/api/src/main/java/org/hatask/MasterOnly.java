@@ -8,7 +8,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a bean that exists only on the primary node of a cold standby. Put it on the bean's class or on its {@code @Bean} method.
+ * Marks a bean that runs only on the master. Put it on the bean's class or on its {@code @Bean} method.
  *
  * <pre>
  * &#64;Component
@@ -16,9 +16,14 @@ import java.lang.annotation.Target;
  * class FeedPoller implements SmartLifecycle { ... }
  * </pre>
  *
- * <p>With {@code ha.topology=primary-backup} and {@code ha.standby=cold}, the bean is created and started when its node is promoted.
- * The bean is stopped and destroyed when its node is demoted. On a backup node, a call of the bean throws {@link StandbyException}.
- * With other settings, the annotation has no effect.
+ * <p>The bean's {@code Lifecycle}, {@code @Scheduled} methods and listeners run only while this node holds the mastership, and can start
+ * and stop any number of times. In a hand-over, the bean has stopped before it starts on the next master. A bean that fails to start, or
+ * stops by itself, is restarted; after three failures in a row another node takes over. {@link TaskContext#current()} gives the epoch.
+ * {@link HaTask} methods run where their own role and group say. In a {@code Lifecycle} bean, they must have the role {@link Role#MASTER}
+ * and the bean's group.
+ *
+ * <p>The bean exists on every node, except with {@code ha.standby=cold}. There, a promotion creates the bean and a demotion destroys it,
+ * and a call on a backup node throws {@link StandbyException}.
  */
 @Documented
 @Inherited

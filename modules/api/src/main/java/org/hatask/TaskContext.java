@@ -22,12 +22,16 @@ import java.util.concurrent.Callable;
  *
  * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on explicitly or use
  * {@link #callWith}.
+ *
+ * <p>A running {@link MasterOnly} bean has a context too, in its lifecycle methods, scheduled methods and listeners, and on the threads
+ * that the bean creates there. The {@link #taskName()} is the bean name, the {@link #epoch()} is that of the bean's start, and
+ * {@link #isCancelled()} becomes true when the bean must stop.
  */
 public interface TaskContext {
 
     /** Returns the context of the task that the current thread executes, or an empty value outside of a task. */
     static Optional<TaskContext> find() {
-        return Optional.ofNullable(TaskContextHolder.CURRENT.get());
+        return Optional.ofNullable(TaskContextHolder.get());
     }
 
     /**
@@ -37,7 +41,8 @@ public interface TaskContext {
      */
     static TaskContext current() {
         return find().orElseThrow(() -> new IllegalStateException(
-                "The current thread does not execute a task. Call TaskContext.current() in a method annotated with @HaTask,"
+                "The current thread does not execute a task. Call TaskContext.current() in a method annotated with @HaTask or"
+                        + " in a running @MasterOnly bean,"
                         + " or pass the context to this thread with TaskContext.callWith()."));
     }
 
@@ -49,13 +54,7 @@ public interface TaskContext {
      * @throws Exception if {@code work} throws
      */
     static <T> T callWith(TaskContext context, Callable<T> work) throws Exception {
-        TaskContext outer = TaskContextHolder.CURRENT.get();
-        TaskContextHolder.CURRENT.set(context);
-        try {
-            return work.call();
-        } finally {
-            TaskContextHolder.CURRENT.set(outer);
-        }
+        return TaskContextHolder.callWith(context, work);
     }
 
     /** Returns the {@linkplain HaTask#name() name} of the task. */
@@ -82,6 +81,11 @@ public interface TaskContext {
      */
     default String partition() {
         return "";
+    }
+
+    /** Returns the class of the {@link MasterOnly} bean to which this context belongs, or an empty value for the context of a task. */
+    default Optional<Class<?>> masterOnlyClass() {
+        return Optional.empty();
     }
 
     /** Returns whether this attempt belongs to a stored task: a durable task or the run of a schedule. */

@@ -52,10 +52,14 @@ class ArchitectureTest {
             .definedBy(INTERNAL + "tracing")
             .layer("standby")
             .definedBy(INTERNAL + "standby")
+            .layer("component")
+            .definedBy(INTERNAL + "component")
             .whereLayer("lifecycle")
-            .mayOnlyAccessLayers("link", "failure", "execute")
+            .mayOnlyAccessLayers("link", "failure", "execute", "component")
             .whereLayer("dispatch")
-            .mayOnlyAccessLayers("link", "failure", "execute")
+            .mayOnlyAccessLayers("link", "failure", "execute", "component")
+            .whereLayer("component")
+            .mayOnlyAccessLayers("execute")
             .whereLayer("link")
             .mayOnlyAccessLayers("failure", "execute")
             .whereLayer("failure")
@@ -65,7 +69,7 @@ class ArchitectureTest {
             .whereLayer("execute")
             .mayNotAccessAnyLayer()
             .whereLayer("standby")
-            .mayNotAccessAnyLayer();
+            .mayOnlyAccessLayers("component");
 
     /** Other packages use the interfaces in the package {@code cluster}. */
     @ArchTest

@@ -4,6 +4,7 @@ import java.time.Clock;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.hatask.HaCluster;
@@ -13,6 +14,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeComponents;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.component.MasterComponents;
@@ -115,6 +117,7 @@ import org.springframework.util.function.SingletonSupplier;
 @EnableConfigurationProperties(HaProperties.class)
 @Import({
     HaAdviceConfiguration.class,
+    HaComponentConfiguration.class,
     HaFailureConfiguration.class,
     HaContextConfiguration.class,
     HaSupervisionConfiguration.class,
@@ -208,6 +211,13 @@ public class HaAutoConfiguration {
             Environment environment) {
         Map<String, TaskOverride> configured = properties.tasks();
         return new TaskRegistrar(beans, processor, definitions, configured.keySet(), properties.limits(), environment);
+    }
+
+    /** Declared after the registrar, whose tasks the components are checked against. */
+    @Bean
+    SmartInitializingSingleton haComponentScan(MasterComponents components, TaskExecutor executor) {
+        executor.masterAdmission().refuseTasksOf(components::isStopped);
+        return components::scan;
     }
 
     @Bean
@@ -514,6 +524,7 @@ public class HaAutoConfiguration {
             LinkTransport transport,
             Reachability reachability,
             Dispatcher dispatcher,
+            MasterComponents components,
             HaProperties properties,
             Environment environment) {
         cluster.addListener((before, after) -> transport.setMembers(after.members()));
@@ -521,9 +532,13 @@ public class HaAutoConfiguration {
                 name.value(),
                 cluster,
                 () -> {
-                    Node self = new RequiredLabels(identity.complete(), !properties.enabled())
-                            .addTasks(registrar.registry().all())
-                            .node();
+                    RequiredLabels labels = new RequiredLabels(identity.complete(), !properties.enabled())
+                            .addTasks(registrar.registry().all());
+                    components
+                            .definitions()
+                            .forEach(bean ->
+                                    labels.addForMaster("Bean '" + bean.name() + "'", bean.group(), bean.requires()));
+                    Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
                     identity.warnAboutDefaults(self, properties.strategy() == HaProperties.ElectionMode.MANUAL);
                     return self.withTasks(NodeTasks.of(registrar.registry().signatures()))
                             .withLimits(registrar.registry().limits());
@@ -540,11 +555,6 @@ public class HaAutoConfiguration {
                 task -> RoleRouter.anotherNodeCanExecute(cluster.view(), task),
                 HaCoordinationAutoConfiguration.drainLimits(properties, environment),
                 properties.strategy() == HaProperties.ElectionMode.MANUAL);
-    }
-
-    @Bean
-    MasterComponents haMasterComponents() {
-        return new MasterComponents();
     }
 
     @Bean

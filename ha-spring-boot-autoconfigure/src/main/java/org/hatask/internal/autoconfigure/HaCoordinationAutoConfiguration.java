@@ -12,6 +12,8 @@ import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreCommandHandler;
 import org.hatask.internal.coordination.StoreElection;
@@ -169,12 +171,17 @@ public class HaCoordinationAutoConfiguration {
         return new DeclarationGate(
                 store,
                 cluster,
-                () -> beans.getBean(TaskRegistrar.class)
-                        .registry()
-                        .placements(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                () -> placements(properties, beans),
                 inZooKeeper
                         ? properties.zookeeper().connectionTimeout()
                         : properties.coordination().sessionTimeout());
+    }
+
+    private static Placements placements(HaProperties properties, BeanFactory beans) {
+        return beans.getBean(TaskRegistrar.class)
+                .registry()
+                .placements(Objects.requireNonNullElse(properties.partitions(), Map.of()))
+                .withComponents(beans.getBean(MasterComponents.class).groups());
     }
 
     @Bean
@@ -212,11 +219,10 @@ public class HaCoordinationAutoConfiguration {
                 store,
                 cluster,
                 election.mastership(),
-                () -> beans.getBean(TaskRegistrar.class)
-                        .registry()
-                        .groups(Objects.requireNonNullElse(properties.partitions(), Map.of())),
+                () -> placements(properties, beans).groups(),
                 new GroupRole(
                         SingletonSupplier.of(() -> beans.getBean(TaskExecutor.class)),
+                        beans.getBean(MasterComponents.class),
                         events,
                         cluster,
                         drainLimits(properties, environment)));
@@ -255,7 +261,8 @@ public class HaCoordinationAutoConfiguration {
                         beans.getBean(TaskExecutor.class),
                         beans.getBean(MasterElection.class),
                         beans.getBean(CommandHandler.class),
-                        duties.getIfAvailable(() -> MasterDuties.NONE))),
+                        duties.getIfAvailable(() -> MasterDuties.NONE),
+                        beans.getBean(MasterComponents.class))),
                 new MastershipEventPublisher(threads.events(), events, SingletonSupplier.of(readiness::getObject)),
                 threads.duties(),
                 drainLimits(properties, environment));

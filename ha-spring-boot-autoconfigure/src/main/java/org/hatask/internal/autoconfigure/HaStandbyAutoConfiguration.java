@@ -2,6 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import java.time.Clock;
 import org.hatask.StandbyException;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -44,10 +45,14 @@ public class HaStandbyAutoConfiguration {
 
     @Bean
     ColdStandby haColdStandby(
-            ConfigurableApplicationContext context, MasterOnlyBeans primaryOnlyBeans, Environment environment) {
+            ConfigurableApplicationContext context,
+            MasterOnlyBeans marked,
+            MasterComponents components,
+            Environment environment) {
         return new ColdStandby(
                 context,
-                primaryOnlyBeans,
+                marked,
+                components,
                 ShutdownDeadline.drainTimeout(environment),
                 Clock.systemUTC(),
                 System::nanoTime);

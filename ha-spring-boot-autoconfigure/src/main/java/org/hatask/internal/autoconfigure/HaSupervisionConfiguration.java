@@ -63,7 +63,7 @@ class HaSupervisionConfiguration {
      * Publishes the state unless it is already in effect. The supervisor repeats this call, because Spring Boot
      * overwrites the state at the end of startup.
      */
-    private static void publish(ApplicationContext context, AvailabilityState state) {
+    static void publish(ApplicationContext context, AvailabilityState state) {
         ApplicationAvailability availability =
                 context.getBeanProvider(ApplicationAvailability.class).getIfUnique();
         if (availability != null && availability.getState(state.getClass()) != state) {

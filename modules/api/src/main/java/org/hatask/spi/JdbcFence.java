@@ -36,7 +36,8 @@ public interface JdbcFence {
     long NO_CLUSTER = 0;
 
     /**
-     * Passes the default fence with the epoch of the task that runs on this thread, in the current transaction. A task
+     * Passes the default fence with the epoch of the task or {@link org.hatask.MasterOnly} bean that runs on this thread, in the
+     * current transaction. A task or bean
      * with a group passes the fence of its partition, because each partition has its own master and its own epochs.
      *
      * @return the epoch
@@ -44,7 +45,7 @@ public interface JdbcFence {
      *     rolls back
      * @throws FenceBlockedException if another transaction keeps the fence locked and cannot be ended; the transaction
      *     rolls back
-     * @throws IllegalStateException outside of a transaction on this data source, outside of a task, or in a task
+     * @throws IllegalStateException outside of a transaction on this data source, outside of a task or such a bean, or in a task
      *     without an epoch
      * @throws FenceTableException if the table is missing or has the wrong columns
      */

@@ -99,8 +99,13 @@ public final class ClusterState {
     /** Replaces the description of this node. Also clears the startup thread, which may wait for the cluster from now on. */
     public void setSelf(Node self) {
         startupThread = null;
+        updateSelf(old -> self);
+    }
+
+    /** Changes the description of this node atomically. */
+    public void updateSelf(UnaryOperator<Node> change) {
         replace(old -> new ClusterView(
-                applyDrain(self, old.commands()),
+                applyDrain(change.apply(old.self()), old.commands()),
                 old.members(),
                 old.master(),
                 old.formerMaster(),

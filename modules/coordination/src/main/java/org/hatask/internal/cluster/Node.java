@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param labels the labels from {@code ha.node.labels}
  * @param missingLabels the labels that the node lacks for its tasks and groups
  * @param limits the limits that the node declares for its stored tasks
+ * @param components the node's {@code @MasterOnly} beans
  */
 public record Node(
         String id,
@@ -49,12 +50,14 @@ public record Node(
         NodeLinks links,
         Set<String> labels,
         MissingLabels missingLabels,
-        List<TaskLimit> limits) {
+        List<TaskLimit> limits,
+        NodeComponents components) {
 
     public Node {
         // A stored record may lack these fields.
         links = Objects.requireNonNullElse(links, NodeLinks.BOTH);
         missingLabels = Objects.requireNonNullElse(missingLabels, MissingLabels.NONE);
+        components = Objects.requireNonNullElse(components, NodeComponents.NONE);
         limits = limits == null ? List.of() : List.copyOf(limits);
         // Sorted, so that equal nodes serialize to equal bytes.
         labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
@@ -87,7 +90,8 @@ public record Node(
                 NodeLinks.BOTH,
                 Set.of(),
                 MissingLabels.NONE,
-                List.of());
+                List.of(),
+                NodeComponents.NONE);
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -132,31 +136,35 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
-        return copy(newState, tasks, version, links, labels, missingLabels, limits);
+        return copy(newState, tasks, version, links, labels, missingLabels, limits, components);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return copy(state, newTasks, version, links, labels, missingLabels, limits);
+        return copy(state, newTasks, version, links, labels, missingLabels, limits, components);
     }
 
     public Node withVersion(@Nullable String newVersion) {
-        return copy(state, tasks, newVersion, links, labels, missingLabels, limits);
+        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components);
     }
 
     public Node withLinks(NodeLinks newLinks) {
-        return copy(state, tasks, version, newLinks, labels, missingLabels, limits);
+        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components);
     }
 
     public Node withLabels(Set<String> newLabels) {
-        return copy(state, tasks, version, links, newLabels, missingLabels, limits);
+        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components);
     }
 
     public Node withMissingLabels(MissingLabels newMissingLabels) {
-        return copy(state, tasks, version, links, labels, newMissingLabels, limits);
+        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components);
     }
 
     public Node withLimits(List<TaskLimit> newLimits) {
-        return copy(state, tasks, version, links, labels, missingLabels, newLimits);
+        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components);
+    }
+
+    public Node withComponents(NodeComponents newComponents) {
+        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents);
     }
 
     private Node copy(
@@ -166,7 +174,8 @@ public record Node(
             NodeLinks newLinks,
             Set<String> newLabels,
             MissingLabels newMissingLabels,
-            List<TaskLimit> newLimits) {
+            List<TaskLimit> newLimits,
+            NodeComponents newComponents) {
         return new Node(
                 id,
                 incarnation,
@@ -182,7 +191,8 @@ public record Node(
                 newLinks,
                 newLabels,
                 newMissingLabels,
-                newLimits);
+                newLimits,
+                newComponents);
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -18,6 +18,7 @@ public record Placements(Map<String, String> tasks, Map<String, Integer> groups)
     public static final String NO_MASTER = "*";
 
     private static final char KEY_SEPARATOR = '#';
+    private static final String COMPONENT_PREFIX = "@MasterOnly ";
 
     public Placements {
         tasks = Collections.unmodifiableMap(new TreeMap<>(tasks));
@@ -32,6 +33,30 @@ public record Placements(Map<String, String> tasks, Map<String, Integer> groups)
      */
     public static String placement(String group, int keyParameter) {
         return keyParameter < 0 ? group : group + KEY_SEPARATOR + (keyParameter + 1);
+    }
+
+    /**
+     * Adds {@code @MasterOnly} beans, which count as MASTER tasks. Otherwise a bean that moves to another group would run twice.
+     *
+     * @param components the group of each bean, by bean name
+     */
+    public Placements withComponents(Map<String, String> components) {
+        Map<String, String> allTasks = new TreeMap<>(tasks);
+        Map<String, Integer> allGroups = new TreeMap<>(groups);
+        components.forEach((name, group) -> {
+            allTasks.put(COMPONENT_PREFIX + name, group);
+            if (!group.isEmpty()) {
+                allGroups.put(group, 1);
+            }
+        });
+        return new Placements(allTasks, allGroups);
+    }
+
+    /** Describes a key of {@link #tasks} for a message. */
+    public static String describeName(String name) {
+        return name.startsWith(COMPONENT_PREFIX)
+                ? "@MasterOnly bean '" + name.substring(COMPONENT_PREFIX.length()) + "'"
+                : "task '" + name + "'";
     }
 
     /** Describes a placement for a message. */

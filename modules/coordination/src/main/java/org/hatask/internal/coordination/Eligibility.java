@@ -1,10 +1,12 @@
 package org.hatask.internal.coordination;
 
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param cause the reason for the status, for the history
  */
 record Eligibility(EligibilityStatus status, String cause) {
+
+    private static final String CLUSTER = Partition.CLUSTER.group();
 
     enum EligibilityStatus {
         /** An operator has appointed this node. */
@@ -61,10 +65,13 @@ record Eligibility(EligibilityStatus status, String cause) {
                     .orElseGet(() -> new Eligibility(EligibilityStatus.NOT_A_MEMBER, ""));
         }
         boolean anotherCanLead = view.canAnotherNodeBecomeMaster();
-        Optional<Node> withLinks = findCandidateWithLinks(view);
-        // A node without links leaves the mastership to this node, so this node must not wait for such a node.
-        if (preferOthersReason != null && (self.acceptsLinks() ? withLinks.isPresent() : anotherCanLead)) {
-            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, preferOthersReason);
+        Optional<Node> withLinks =
+                otherCandidates(view).filter(Node::acceptsLinks).findFirst();
+        String reason = self.components().hasFailed(CLUSTER)
+                ? "a @MasterOnly bean keeps failing on " + self.id()
+                : preferOthersReason;
+        if (reason != null && hasReplacement(view)) {
+            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, reason);
         }
         Eligibility eligibility =
                 ofAppointment(view, view.commands().appointment(), anotherCanLead, appointmentExpired);
@@ -76,13 +83,22 @@ record Eligibility(EligibilityStatus status, String cause) {
                 : eligibility;
     }
 
-    /** Returns another member that accepts links, may become master, and has not been demoted. */
-    private static Optional<Node> findCandidateWithLinks(ClusterView view) {
+    /**
+     * Returns whether another member would lead if this node did not. A member without links leaves the mastership to a node with links,
+     * and a member whose components fail leaves it to any other node, so this node must not wait for such members.
+     */
+    private static boolean hasReplacement(ClusterView view) {
+        return otherCandidates(view)
+                .anyMatch(node -> (node.acceptsLinks() || !view.self().acceptsLinks())
+                        && !node.components().hasFailed(CLUSTER));
+    }
+
+    /** Returns the other members that may become master and have not been demoted. */
+    private static Stream<Node> otherCandidates(ClusterView view) {
         OperatorCommands.Appointment appointment = view.commands().appointment();
         return view.members().stream()
-                .filter(node -> node.acceptsLinks() && node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
-                .filter(node -> appointment == null || !appointment.demotes(node))
-                .findFirst();
+                .filter(node -> node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
+                .filter(node -> appointment == null || !appointment.demotes(node));
     }
 
     /** Describes the conflict if another process is registered under this node's id, so that other nodes cannot find this node. */

@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the bean name
  * @param group the group whose master runs the bean, or an empty string for the master of the cluster
- * @param epoch the epoch under which the bean was started; 0 on standby and without a cluster
+ * @param epoch the epoch under which the bean was started; 0 on standby
  * @param since when the state was entered, by this node's clock
- * @param problem the last failure, or null. A problem remains until the bean runs again
+ * @param problem the last failure, or null. A problem remains until the bean runs again. After repeated failures, the
+ *     problem remains until the bean has run for a minute on this node, or for five minutes on another node
  */
 public record ComponentStatus(
         String name,
@@ -19,6 +20,10 @@ public record ComponentStatus(
         long epoch,
         Instant since,
         @Nullable String problem) {
+
+    ComponentStatus with(ComponentState newState, @Nullable String newProblem) {
+        return new ComponentStatus(name, group, newState, epoch, since, newProblem);
+    }
 
     /** The state of a component. */
     public enum ComponentState {

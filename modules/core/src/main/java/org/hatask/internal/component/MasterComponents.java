@@ -1,12 +1,285 @@
 package org.hatask.internal.component;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.Role;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.supervision.EngineLifecycle;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.Ordered;
 
-/** Runs the {@code @MasterOnly} beans of this node. A bean of this type exists in every topology. */
-public final class MasterComponents {
+/**
+ * Runs the {@code @MasterOnly} beans (components) of this node in every topology, with one {@link ComponentRunner} for
+ * each mastership that the node holds. Thread-safe; the methods that the election calls do not block. The monitor
+ * guards the replacement of a runner.
+ */
+public final class MasterComponents implements EngineLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
 
-    /** Returns the state of every component on this node, in the order of the bean definitions. Thread-safe. */
+    /** The pause after a move for load balancing has restarted the components in vain. */
+    private static final Duration REBALANCE_PAUSE = Duration.ofMinutes(10);
+
+    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+    private final ComponentScanner scanner;
+    private final ComponentHost host;
+
+    /** The latest runner of each mastership, which may have stopped. */
+    private final Map<Partition, ComponentRunner> runners = new ConcurrentHashMap<>();
+
+    private final Map<Partition, Long> noRebalanceUntil = new ConcurrentHashMap<>();
+    private final CompletableFuture<Void> refreshed = new CompletableFuture<>();
+    private volatile List<Component> components = List.of();
+    private volatile @Nullable Long shutdownDeadline;
+    private volatile boolean running;
+
+    public MasterComponents(ComponentScanner scanner, ComponentHost host) {
+        this.scanner = scanner;
+        this.host = host;
+    }
+
+    /**
+     * Finds the components. Must be called once, after the singletons have been created and before they are started.
+     *
+     * @throws InvalidMasterOnlyException if a declaration is invalid
+     */
+    public void scan() {
+        components = scanner.scan().stream()
+                .map(definition -> new Component(definition, host))
+                .toList();
+        if (!components.isEmpty() && !scanner.deferred()) {
+            host.marked().hideLifecycles(groups().keySet());
+        }
+    }
+
+    /** Returns the declarations. The list is empty until the singletons have been created. */
+    public List<ComponentDefinition> definitions() {
+        return components.stream().map(component -> component.definition).toList();
+    }
+
+    /** Returns the group of each component, by bean name. */
+    public Map<String, String> groups() {
+        return definitions().stream().collect(Collectors.toMap(ComponentDefinition::name, ComponentDefinition::group));
+    }
+
+    /** Returns the state of every component on this node, in the order of the bean definitions. */
     public List<ComponentStatus> statuses() {
-        return List.of();
+        return components.stream().map(this::status).toList();
+    }
+
+    private ComponentStatus status(Component component) {
+        ComponentStatus status = component.status();
+        ClusterView view = host.cluster().view();
+        return view.members().stream()
+                .filter(node -> view.isMaster(node, component.definition.partition())
+                        && !node.components().groups().containsKey(status.name()))
+                .findFirst()
+                .filter(master -> status.problem() == null)
+                .map(master -> status.with(
+                        status.state(),
+                        "The bean runs nowhere, because the master " + master.id()
+                                + " has no such bean. Finish the deployment, or promote a node that has the bean"))
+                .orElse(status);
+    }
+
+    List<Component> components() {
+        return components;
+    }
+
+    private Stream<Component> componentsOf(Partition partition) {
+        return components.stream()
+                .filter(component -> component.definition.partition().equals(partition));
+    }
+
+    /** Returns whether the bean is a component whose lifecycle is not started, so that its tasks must wait. */
+    public boolean isStopped(String beanName) {
+        for (Component component : components) {
+            if (component.definition.hasLifecycle()
+                    && component.definition.name().equals(beanName)) {
+                ComponentRun run = component.run();
+                return run == null || !run.isStarted();
+            }
+        }
+        return false;
+    }
+
+    /** Starts the components of a mastership that this node has gained. */
+    public synchronized void onGained(Partition partition, long epoch) {
+        if (componentsOf(partition).findAny().isPresent()) {
+            CompletableFuture<Void> previous = stop(partition);
+            newRunner(partition, epoch).launch(partition, previous, refreshed);
+        }
+    }
+
+    /**
+     * Starts all components on the current thread, for the promotion of a cold standby. The caller must call
+     * {@link #stop(Partition)} later, also after an exception.
+     *
+     * @throws org.hatask.HaException if a component fails to start
+     */
+    public void startOrFail(long epoch) {
+        ComponentRunner runner = newRunner(Partition.CLUSTER, epoch);
+        CompletableFuture<Void> succeeded = new CompletableFuture<>();
+        try {
+            runner.startDue(true);
+            succeeded.complete(null);
+        } finally {
+            runner.launch(Partition.CLUSTER, DONE, succeeded);
+        }
+    }
+
+    private ComponentRunner newRunner(Partition partition, long epoch) {
+        Set<String> taskBeans = scanner.tasks().get().all().stream()
+                .filter(task -> task.role() == Role.MASTER && task.group().equals(partition.group()))
+                .map(TaskDefinition::beanName)
+                .collect(Collectors.toSet());
+        ComponentRunner runner = new ComponentRunner(componentsOf(partition).toList(), taskBeans, epoch, host);
+        runners.put(partition, runner);
+        return runner;
+    }
+
+    /** Stops the components of a mastership at once. */
+    public synchronized void onLost(Partition partition) {
+        ComponentRunner runner = runners.get(partition);
+        if (runner != null) {
+            runner.abort();
+        }
+    }
+
+    /** Stops the components of a mastership without a drain. The future completes when they have stopped. */
+    public CompletableFuture<Void> stop(Partition partition) {
+        ComponentRunner runner = runners.get(partition);
+        return runner == null ? DONE : runner.stop(deadline());
+    }
+
+    /**
+     * Stops the components for a hand-over, and drains the tasks in between.
+     *
+     * @return completes with the result of the drain, when the components have stopped
+     */
+    public CompletableFuture<Boolean> handOver(Partition partition, Supplier<CompletableFuture<Boolean>> drain) {
+        ComponentRunner runner = runners.get(partition);
+        if (runner == null) {
+            return drain.get();
+        }
+        CompletableFuture<Boolean> drained = runner.stopBeforeDrain(deadline())
+                .thenCompose(ready -> runner.isAborted() ? CompletableFuture.completedFuture(false) : drain.get());
+        return drained.handle((result, error) -> runner.stop(deadline()))
+                .thenCompose(stopped -> stopped)
+                .thenCompose(stopped -> drained);
+    }
+
+    /** Acts like {@link #handOver}, but starts the components again if the drain gives up, because this node then stays master. */
+    public CompletableFuture<Boolean> rebalance(Partition partition, Supplier<CompletableFuture<Boolean>> drain) {
+        ComponentRunner runner = runners.get(partition);
+        return handOver(partition, drain).whenComplete((drained, error) -> {
+            synchronized (this) {
+                if (runner != null && !runner.isAborted() && !Boolean.TRUE.equals(drained)) {
+                    noRebalanceUntil.put(partition, host.nanoTime().getAsLong() + REBALANCE_PAUSE.toNanos());
+                    onGained(partition, runner.epoch);
+                }
+            }
+        });
+    }
+
+    /** Returns whether a move for load balancing must wait, for example because a scheduled method is running. */
+    public boolean isBusy(Partition partition) {
+        if (componentsOf(partition).anyMatch(Component::hasFailedRepeatedly)) {
+            return false;
+        }
+        Long until = noRebalanceUntil.get(partition);
+        return until != null && host.nanoTime().getAsLong() - until < 0
+                || componentsOf(partition).map(Component::run).anyMatch(run -> run != null && run.isBusy());
+    }
+
+    /** Describes the root cause of a failure for the status. */
+    public static String describe(Throwable error) {
+        Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
+        return cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
+    }
+
+    /** Returns when running invocations are interrupted. The other half of the timeout remains for the tasks and for stop(). */
+    private long deadline() {
+        Long shutdown = shutdownDeadline;
+        return shutdown != null
+                ? shutdown
+                : host.nanoTime().getAsLong() + host.timeout().toNanos() / 2;
+    }
+
+    /** Returns whether this node runs, starts or stops the components of a mastership. */
+    boolean isActive(Partition partition) {
+        ComponentRunner runner = runners.get(partition);
+        return runner != null && !runner.stopped.isDone();
+    }
+
+    /** Waits until this node has tried to start each component, at most for the timeout. For a node without a cluster. */
+    public void awaitStart() {
+        CompletableFuture<Void> timeout = new CompletableFuture<Void>()
+                .completeOnTimeout(null, host.timeout().toNanos(), TimeUnit.NANOSECONDS);
+        for (Component component : components) {
+            CompletableFuture.anyOf(component.attempted, timeout).join();
+        }
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        if (event.getApplicationContext() != host.context()) {
+            return;
+        }
+        if (event instanceof ContextRefreshedEvent) {
+            refreshed.complete(null);
+        } else if (event instanceof ContextClosedEvent) {
+            shutdownDeadline = deadline();
+        }
+    }
+
+    /** Runs late, so that Spring's scheduling has handled the refresh before a component starts. */
+    @Override
+    public int getOrder() {
+        return LOWEST_PRECEDENCE - 1;
+    }
+
+    @Override
+    public void start() {
+        running = true;
+    }
+
+    /** Runs after the node has left the cluster, so components remain only if their hand-over has not finished in time. */
+    @Override
+    public void stop() {
+        running = false;
+        runners.keySet().forEach(this::onLost);
+    }
+
+    @Override
+    public void stop(Runnable callback) {
+        stop();
+        CompletableFuture.allOf(
+                        runners.values().stream().map(runner -> runner.stopped).toArray(CompletableFuture[]::new))
+                .thenRun(callback);
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    @Override
+    public int getPhase() {
+        return DEFAULT_PHASE - 1;
     }
 }

@@ -5,6 +5,8 @@ import java.lang.reflect.Method;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.concurrent.Executors;
+import org.hatask.internal.component.ComponentRun;
 import org.hatask.internal.execute.Coroutines;
 import org.hatask.internal.execute.KotlinFunctions;
 import org.hatask.internal.execute.ScheduledTimes;
@@ -57,12 +59,13 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
 
     @Override
     protected Runnable createRunnable(Object target, Method method, @Nullable String qualifier) {
+        ComponentRun component = ComponentRun.scheduling(target);
         Method suspending = SUSPENDING_TASK.get();
         if (suspending != null) {
             Method invocable = AopUtils.selectInvocableMethod(suspending, target.getClass());
-            return new Firing(new SuspendingRunnable(target, invocable, qualifier), suspending);
+            return new Firing(new SuspendingRunnable(target, invocable, qualifier), suspending, component);
         }
-        return new Firing((ScheduledMethodRunnable) super.createRunnable(target, method, qualifier), method);
+        return new Firing((ScheduledMethodRunnable) super.createRunnable(target, method, qualifier), method, component);
     }
 
     /** Returns whether the current thread is running a {@code @Scheduled} firing. */
@@ -123,10 +126,14 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         private final ScheduledMethodRunnable springRunnable;
         private final Method declaredMethod;
 
-        Firing(ScheduledMethodRunnable springRunnable, Method declaredMethod) {
+        /** The run of the {@code @MasterOnly} bean that has the method, or null for other beans. */
+        private final @Nullable ComponentRun component;
+
+        Firing(ScheduledMethodRunnable springRunnable, Method declaredMethod, @Nullable ComponentRun component) {
             super(springRunnable.getTarget(), springRunnable.getMethod());
             this.springRunnable = springRunnable;
             this.declaredMethod = declaredMethod;
+            this.component = component;
         }
 
         @Override
@@ -138,7 +145,11 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         public void run() {
             FIRED_METHOD.set(declaredMethod);
             try {
-                springRunnable.run();
+                if (component == null) {
+                    springRunnable.run();
+                } else {
+                    component.invoke(Executors.callable(springRunnable));
+                }
             } finally {
                 FIRED_METHOD.remove();
             }

@@ -182,6 +182,9 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private static boolean firesSchedule(TaskDefinition task, Engine services) {
+        if (TaskContext.find().flatMap(TaskContext::masterOnlyClass).isPresent()) {
+            return true; // The schedules of a @MasterOnly bean fire on only one node.
+        }
         boolean isMaster = services.mastership().isHeld();
         // Without the coordination store, the view may be stale, and another node may have replaced this one.
         return MissingLinks.firesSchedule(services.cluster().view(), task, isMaster)

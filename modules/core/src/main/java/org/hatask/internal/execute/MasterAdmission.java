@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import java.util.function.Predicate;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,8 @@ public final class MasterAdmission {
      */
     private volatile long openEpoch;
 
+    private volatile Predicate<String> isStopped = bean -> false;
+
     public MasterAdmission(Mastership mastership) {
         this.mastership = mastership;
     }
@@ -26,6 +29,11 @@ public final class MasterAdmission {
     /** Starts to admit tasks of this epoch. The lease is still checked for every task. */
     public void open(long epoch) {
         openEpoch = epoch;
+    }
+
+    /** Refuses the tasks of the beans whose names match, which are {@code @MasterOnly} beans that are not started. */
+    public void refuseTasksOf(Predicate<String> stoppedBeans) {
+        isStopped = stoppedBeans;
     }
 
     /** Refuses new tasks from now on. Running tasks continue. */
@@ -36,11 +44,12 @@ public final class MasterAdmission {
     /**
      * Returns why an attempt must not start now, or null if the attempt may start.
      *
+     * @param bean the name of the task's bean
      * @param partition the partition of the attempt
      * @param epoch the epoch for which the caller sent the attempt
      * @param nodeId the id of this node, for the message
      */
-    public Outcome.@Nullable Refused refusal(Partition partition, long epoch, String nodeId) {
+    public Outcome.@Nullable Refused refusal(String bean, Partition partition, long epoch, String nodeId) {
         long heldEpoch = mastership.heldEpoch(partition);
         if (heldEpoch == 0) {
             return new Outcome.Refused(
@@ -56,6 +65,9 @@ public final class MasterAdmission {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");
         }
-        return null;
+        return isStopped.test(bean)
+                ? new Outcome.Refused(
+                        Refusal.NOT_MASTER, "the @MasterOnly bean '" + bean + "' is not started on node " + nodeId)
+                : null;
     }
 }

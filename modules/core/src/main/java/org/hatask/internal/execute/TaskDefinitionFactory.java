@@ -65,7 +65,8 @@ public final class TaskDefinitionFactory {
             "org.springframework.beans.factory.annotation.Autowired",
             "org.springframework.context.event.EventListener");
 
-    private static final Pattern GROUP = Pattern.compile("[A-Za-z0-9._-]{1,50}");
+    /** The valid names of groups. */
+    public static final Pattern GROUP = Pattern.compile("[A-Za-z0-9._-]{1,50}");
 
     private final StateFormat format = new StateFormat(Integer.MAX_VALUE, List.of());
     private final UnaryOperator<String> placeholders;

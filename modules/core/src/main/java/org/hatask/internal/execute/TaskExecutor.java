@@ -482,7 +482,7 @@ public final class TaskExecutor implements AutoCloseable {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
         return attempt.task().role() == Role.MASTER
-                ? masterAdmission.refusal(attempt.partition(), attempt.epoch(), node.id())
+                ? masterAdmission.refusal(attempt.task().beanName(), attempt.partition(), attempt.epoch(), node.id())
                 : null;
     }
 

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.groups.GroupListener;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
@@ -13,12 +14,13 @@ import org.hatask.internal.execute.TaskExecutor;
 /**
  * A <em>group</em> is a separate mastership for some tasks, and is split into <em>partitions</em> that each have their
  * own master. This class stops or drains the {@code MASTER} tasks of a partition when this node loses or hands over the
- * partition, and reports changes of ownership. Gaining a partition needs no further step, because the executor checks
- * the mastership before starting a task.
+ * partition, and reports changes of ownership. It also starts and stops the group's {@code @MasterOnly} beans. Tasks need no step
+ * after a gain, because the executor checks the mastership before starting a task.
  */
 public final class GroupRole implements GroupListener {
 
     private final Supplier<TaskExecutor> executor;
+    private final MasterComponents components;
     private final ClusterEvents listener;
     private final ClusterState cluster;
     private final Drains.DrainLimits limits;
@@ -30,8 +32,13 @@ public final class GroupRole implements GroupListener {
      * @param listener notified of gained and lost partitions
      */
     public GroupRole(
-            Supplier<TaskExecutor> executor, ClusterEvents listener, ClusterState cluster, Drains.DrainLimits limits) {
+            Supplier<TaskExecutor> executor,
+            MasterComponents components,
+            ClusterEvents listener,
+            ClusterState cluster,
+            Drains.DrainLimits limits) {
         this.executor = executor;
+        this.components = components;
         this.listener = listener;
         this.cluster = cluster;
         this.limits = limits;
@@ -39,6 +46,7 @@ public final class GroupRole implements GroupListener {
 
     @Override
     public void onGained(Map<Partition, Long> epochs) {
+        epochs.forEach(components::onGained);
         // The assignment records the cause of each change under the epoch that the change started.
         String cause = cluster.view().assignment().changes().entrySet().stream()
                 .filter(change -> epochs.containsValue(change.getKey()))
@@ -51,21 +59,22 @@ public final class GroupRole implements GroupListener {
     @Override
     public void onLost(Map<Partition, Long> epochs, String cause) {
         epochs.forEach(executor.get()::stopMasterTasks);
+        epochs.keySet().forEach(components::onLost);
         listener.onPartitionsLost(epochs, cause);
     }
 
     @Override
     public CompletableFuture<?> onHandOver(Partition partition, long epoch) {
-        return executor.get().drains().handOver(partition, epoch, limits);
+        return components.handOver(partition, () -> executor.get().drains().handOver(partition, epoch, limits));
     }
 
     @Override
     public boolean isBusy(Partition partition) {
-        return executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
+        return components.isBusy(partition) || executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
     }
 
     @Override
     public CompletableFuture<Boolean> onRebalance(Partition partition, long epoch) {
-        return executor.get().drains().rebalance(partition, epoch, limits);
+        return components.rebalance(partition, () -> executor.get().drains().rebalance(partition, epoch, limits));
     }
 }

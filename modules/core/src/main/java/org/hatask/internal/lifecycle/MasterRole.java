@@ -11,6 +11,7 @@ import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.supervision.FirstError;
@@ -22,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries out the promotion and demotion of this node as master of the cluster. The <em>duties</em>
- * ({@link MasterDuties}) are the work other than tasks that only a master does, namely running the {@code @MasterOnly}
- * beans. <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
+ * ({@link MasterDuties}) are the work that must succeed before a node acts as master, namely creating and starting the
+ * {@code @MasterOnly} beans of a cold standby. Without duties, {@link MasterComponents} starts these beans in the
+ * background. <em>Admission</em> is the check that lets {@code MASTER} tasks start on this node.
  *
  * <ul>
  *   <li>A promotion starts the duties, opens admission, and then notifies the application.
@@ -111,10 +113,15 @@ public final class MasterRole implements MastershipListener, Supervised {
      * @param executor executes tasks
      * @param election releases the mastership if the promotion fails
      * @param commandHandler records the results of operator commands
-     * @param duties starts and stops the {@code @MasterOnly} beans, if there are any
+     * @param duties creates and destroys the {@code @MasterOnly} beans of a cold standby
+     * @param components runs the {@code @MasterOnly} beans
      */
     public record RoleCollaborators(
-            TaskExecutor executor, MasterElection election, CommandHandler commandHandler, MasterDuties duties) {}
+            TaskExecutor executor,
+            MasterElection election,
+            CommandHandler commandHandler,
+            MasterDuties duties,
+            MasterComponents components) {}
 
     /**
      * Creates the role.
@@ -166,6 +173,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         if (collaborators.get().duties() == MasterDuties.NONE) {
             // No bean must start first, so waiting calls need not wait for the transition thread.
             openAdmission(period);
+            collaborators.get().components().onGained(Partition.CLUSTER, epoch);
         }
         transitionThread.execute(() -> promote(period));
     }
@@ -188,11 +196,11 @@ public final class MasterRole implements MastershipListener, Supervised {
         if (!period.tryStartPromotion()) {
             return;
         }
-        RoleCollaborators components = collaborators.get();
+        RoleCollaborators parts = collaborators.get();
         promotedPeriod = period;
         Throwable problem = null;
         try {
-            components.duties().onPromoted(period.epoch);
+            parts.duties().onPromoted(period.epoch);
         } catch (Exception | Error e) {
             promotedPeriod = null;
             problem = e;
@@ -207,14 +215,14 @@ public final class MasterRole implements MastershipListener, Supervised {
                     period.epoch,
                     reason,
                     problem);
-            components.commandHandler().onPromotionFailed(reason);
-            components.election().release(period.epoch, "its promotion failed: " + reason);
+            parts.commandHandler().onPromotionFailed(reason);
+            parts.election().release(period.epoch, "its promotion failed: " + reason);
             return;
         }
-        if (components.duties() != MasterDuties.NONE) {
+        if (parts.duties() != MasterDuties.NONE) {
             openAdmission(period);
         }
-        components.commandHandler().onPromoted(period.epoch);
+        parts.commandHandler().onPromoted(period.epoch);
         period.listenerNotified = true;
         listener.onGained(period.epoch);
     }
@@ -223,6 +231,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     public void onLost(long epoch, String cause) {
         MastershipPeriod period = endCurrentPeriod();
         collaborators.get().executor().stopMasterTasks(Partition.CLUSTER, epoch);
+        collaborators.get().components().onLost(Partition.CLUSTER);
         transitionThread.execute(() -> {
             demote(period);
             collaborators.get().commandHandler().onDemoted();
@@ -267,11 +276,9 @@ public final class MasterRole implements MastershipListener, Supervised {
         }
         active = false;
         listener.onHandOver(epoch, cause);
-        CompletableFuture<Void> demotion = collaborators
-                .get()
-                .executor()
-                .drains()
-                .handOver(Partition.CLUSTER, epoch, limits)
+        RoleCollaborators parts = collaborators.get();
+        CompletableFuture<Void> demotion = parts.components()
+                .handOver(Partition.CLUSTER, () -> parts.executor().drains().handOver(Partition.CLUSTER, epoch, limits))
                 .thenRunAsync(() -> demote(period), transitionThread);
         demotion.whenComplete((done, error) -> firstError.report(error));
         logIfDemotionHangs(demotion, epoch);

@@ -3,7 +3,6 @@ package org.hatask.internal.standby;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -11,6 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.HaException;
 import org.hatask.internal.cluster.MasterDuties;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.component.ComponentStatus;
+import org.hatask.internal.component.ComponentStatus.ComponentState;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.standby.PrimaryScope.ScopePhase;
 import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineThreads;
@@ -19,27 +22,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.support.AbstractApplicationContext;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 
 /**
- * Keeps the {@code @MasterOnly} beans (the <em>marked</em> beans) running on only one node. Creates and starts them
- * when this node becomes the master (<em>promotion</em>), and stops and destroys them when its mastership ends
- * (<em>demotion</em>).
+ * Defers the existence of the {@code @MasterOnly} beans (the <em>marked</em> beans). Creates them when this node becomes
+ * the master (<em>promotion</em>), and destroys them when its mastership ends (<em>demotion</em>). In between,
+ * {@link MasterComponents} runs the beans as in every other topology.
  *
  * <p>With cold standby, the master is called the <em>primary</em>, and the other nodes are on <em>standby</em>.
  *
- * <p>A promotion creates the beans in dependency order, starts the lifecycle beans by phase, and starts {@code
- * @Scheduled} methods last. A demotion runs these steps in reverse. If a step of a promotion fails, all beans are
+ * <p>A promotion creates the beans in dependency order, and then starts them. If a step of a promotion fails, all beans are
  * stopped and destroyed before the failure is reported.
  *
  * <p>Promotion and demotion run on one thread, and the application's shutdown on another. The lock of {@link
@@ -50,13 +51,15 @@ public final class ColdStandby
 
     private static final Logger log = LoggerFactory.getLogger(ColdStandby.class);
     private static final Duration SLOW_STEP_THRESHOLD = Duration.ofSeconds(1);
+    private static final Set<ComponentState> IN_TRANSITION =
+            Set.of(ComponentState.STARTING, ComponentState.STOPPING, ComponentState.STUCK);
 
     private final ConfigurableApplicationContext context;
     private final PrimaryScope scope;
     private final Duration stopTimeout;
     private final Clock clock;
     private final LongSupplier nanoTime;
-    private final MarkedLifecycles lifecycles;
+    private final MasterComponents components;
     private final Progress progress = new Progress();
 
     /** Released when the application has started all beans that are not marked. */
@@ -66,10 +69,11 @@ public final class ColdStandby
     private volatile boolean running;
     private volatile boolean closed;
 
-    /** @param stopTimeout how long the beans of one lifecycle phase may take to stop */
+    /** @param stopTimeout how long a demotion waits for a bean that is being created */
     public ColdStandby(
             ConfigurableApplicationContext context,
             MasterOnlyBeans marked,
+            MasterComponents components,
             Duration stopTimeout,
             Clock clock,
             LongSupplier nanoTime) {
@@ -78,7 +82,7 @@ public final class ColdStandby
         this.stopTimeout = stopTimeout;
         this.clock = clock;
         this.nanoTime = nanoTime;
-        this.lifecycles = new MarkedLifecycles(context.getBeanFactory(), scope, stopTimeout, progress);
+        this.components = components;
         int total = (int) scope.marked().stream().filter(bean -> !bean.lazy()).count();
         this.status = new StandbyStatus(StandbyState.STANDBY, clock.instant(), 0, total, null, null);
         scope.listener(progress);
@@ -86,7 +90,22 @@ public final class ColdStandby
 
     /** Returns the current status. May be called from any thread. */
     public StandbyStatus status() {
-        return status;
+        StandbyStatus current = status;
+        int started = 0;
+        String bean = current.bean();
+        for (ComponentStatus component : components.statuses()) {
+            Object instance = scope.existing(component.name());
+            if (instance != null
+                    && (component.state() == ComponentState.RUNNING || !(instance instanceof Lifecycle))
+                    && scope.marked().stream()
+                            .anyMatch(marked -> marked.name().equals(component.name()) && !marked.lazy())) {
+                started++;
+            }
+            if (bean == null && IN_TRANSITION.contains(component.state())) {
+                bean = component.name();
+            }
+        }
+        return current.withProgress(started, bean);
     }
 
     // ---- promotion
@@ -124,10 +143,8 @@ public final class ColdStandby
             contextRefreshed.await();
             log.info("Promotion to primary in epoch {}: starting {} @MasterOnly beans", epoch, status.total());
             createAll();
-            // Starts the beans with automatic startup, as Spring does after a refresh of the context.
-            lifecycles.onRefresh();
             checkNotInterrupted();
-            scope.oldestFirst().forEach(this::startSchedules);
+            components.startOrFail(epoch);
             checkNotInterrupted();
         } catch (Throwable e) { // Roll back after an Error too, such as a missing class.
             throw rollBack(e, start);
@@ -137,7 +154,7 @@ public final class ColdStandby
         setState(StandbyState.ACTIVE);
         log.info(
                 "Started {} of {} @MasterOnly beans in {}",
-                status.started(),
+                status().started(),
                 status.total(),
                 Durations.format(elapsedSince(start)));
     }
@@ -150,7 +167,7 @@ public final class ColdStandby
             }
         }
         for (MarkedBean bean : scope.oldestFirst()) {
-            if (scope.existing(bean) instanceof SmartInitializingSingleton initializingBean) {
+            if (scope.existing(bean.name()) instanceof SmartInitializingSingleton initializingBean) {
                 progress.startStep(bean);
                 initializingBean.afterSingletonsInstantiated();
                 progress.finishStep(bean);
@@ -164,24 +181,15 @@ public final class ColdStandby
         }
     }
 
-    private void startSchedules(MarkedBean bean) {
-        Object instance = scope.existing(bean);
-        if (instance != null) {
-            progress.startStep(bean);
-            scope.schedules().start(bean, instance);
-            progress.finishStep(bean);
-        }
-    }
-
     private HaException rollBack(Throwable error, long start) {
         scope.busy().disableInterrupts();
         String bean = progress.failingBean;
-        Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
-        String reason = closed
-                ? "the application is stopping"
-                : cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
-        String problem =
-                bean == null ? "Promotion failed: " + reason : "Bean '" + bean + "' failed to start: " + reason;
+        String reason = closed ? "the application is stopping" : MasterComponents.describe(error);
+        String problem = bean != null
+                ? "Bean '" + bean + "' failed to start: " + reason
+                : error instanceof HaException && !closed
+                        ? String.valueOf(error.getMessage())
+                        : "Promotion failed: " + reason;
         status = status.withProblem(problem);
         stopAndDestroyAll();
         setState(StandbyState.FAILED);
@@ -248,18 +256,11 @@ public final class ColdStandby
     private void stopAndDestroyAll() {
         setState(StandbyState.STOPPING);
         scope.phase(ScopePhase.CLOSING);
-        for (MarkedBean bean : scope.newestFirst()) {
-            Object instance = scope.existing(bean);
-            if (instance != null) {
-                scope.schedules().cancel(bean, instance);
-            }
-        }
-        lifecycles.stop();
+        components.stop(Partition.CLUSTER).join();
         for (MarkedBean bean : scope.newestFirst()) {
             long start = nanoTime.getAsLong();
-            progress.stopping(bean);
+            progress.destroying(bean);
             scope.destroy(bean);
-            progress.markDestroyed(bean.name());
             Duration took = elapsedSince(start);
             if (took.compareTo(SLOW_STEP_THRESHOLD) > 0) {
                 log.info("Bean '{}' took {} to be destroyed", bean.name(), Durations.format(took));
@@ -274,9 +275,7 @@ public final class ColdStandby
     /** Runs before the node joins the cluster, because joining may promote the node. */
     @Override
     public void start() {
-        AbstractBeanFactory beans = (AbstractBeanFactory) context.getBeanFactory();
-        scope.schedules().install(beans);
-        ApplicationEventMulticaster events = beans.getBean(
+        ApplicationEventMulticaster events = context.getBean(
                 AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME, ApplicationEventMulticaster.class);
         // The proxy already receives the events. The target bean would otherwise receive each event twice.
         scope.marked().forEach(bean -> events.removeApplicationListenerBean(bean.targetName()));
@@ -365,10 +364,9 @@ public final class ColdStandby
         return Duration.ofMillis((nanoTime.getAsLong() - start) / 1_000_000);
     }
 
-    /** Tracks which bean is being created, started or stopped, and updates the status. Guarded by the scope's lock. */
-    private final class Progress implements PrimaryScope.CreationListener, MarkedLifecycles.StartStopListener {
+    /** Tracks which bean is being created or destroyed, and updates the status. Guarded by the scope's lock. */
+    private final class Progress implements PrimaryScope.CreationListener {
 
-        private final Set<String> readyBeans = new HashSet<>();
         private final ArrayDeque<BeanStep> steps = new ArrayDeque<>();
 
         /** The innermost bean with an unfinished step. After an exception, this is the bean that failed. */
@@ -377,7 +375,6 @@ public final class ColdStandby
         private record BeanStep(String bean, long since) {}
 
         void reset() {
-            readyBeans.clear();
             steps.clear();
             failingBean = null;
             publish();
@@ -393,29 +390,14 @@ public final class ColdStandby
             BeanStep step = steps.pollLast();
             failingBean = steps.isEmpty() ? null : steps.getLast().bean();
             if (step != null && elapsedSince(step.since()).compareTo(SLOW_STEP_THRESHOLD) > 0) {
-                log.info(
-                        "Bean '{}' took {} to be created or started",
-                        bean.name(),
-                        Durations.format(elapsedSince(step.since())));
+                log.info("Bean '{}' took {} to be created", bean.name(), Durations.format(elapsedSince(step.since())));
             }
-            publish();
-        }
-
-        void markDestroyed(String name) {
-            readyBeans.remove(name);
-            steps.clear();
             publish();
         }
 
         private void publish() {
             status = status.withProgress(
-                    readyBeans.size(), steps.isEmpty() ? null : steps.getLast().bean());
-        }
-
-        private void ready(MarkedBean bean) {
-            if (!bean.lazy()) {
-                readyBeans.add(bean.name());
-            }
+                    0, steps.isEmpty() ? null : steps.getLast().bean());
         }
 
         @Override
@@ -424,14 +406,8 @@ public final class ColdStandby
         }
 
         @Override
-        public void created(MarkedBean bean, Object instance) {
-            if (!MarkedLifecycles.isAutoStartup(instance)) {
-                ready(bean);
-            }
+        public void created(MarkedBean bean) {
             finishStep(bean);
-            if (scope.phase() == ScopePhase.OPEN) {
-                scope.schedules().start(bean, instance);
-            }
         }
 
         /**
@@ -446,22 +422,10 @@ public final class ColdStandby
             publish();
         }
 
-        @Override
-        public void starting(MarkedBean bean) {
-            startStep(bean);
-        }
-
-        @Override
-        public void started(MarkedBean bean) {
-            ready(bean);
-            finishStep(bean);
-        }
-
         /**
          * Replaces the current step. The steps of a demotion are not nested, and do not change {@link #failingBean}.
          */
-        @Override
-        public void stopping(MarkedBean bean) {
+        void destroying(MarkedBean bean) {
             steps.clear();
             steps.addLast(new BeanStep(bean.name(), nanoTime.getAsLong()));
             publish();

@@ -1,10 +1,13 @@
 package org.hatask.internal.standby;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.hatask.MasterOnly;
+import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.internal.component.MasterOnlyValidator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -18,6 +21,7 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProce
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.annotation.OrderUtils;
+import org.springframework.util.ClassUtils;
 
 /**
  * Removes the beans marked with {@link MasterOnly} from the application's startup, because they may exist only while
@@ -32,6 +36,11 @@ public final class MasterOnlyBeans implements BeanDefinitionRegistryPostProcesso
     private final Map<String, Boolean> declaredLazy = new HashMap<>();
 
     private @Nullable PrimaryScope scope;
+
+    /** Returns the instance of a marked bean, or null if the bean does not exist now. */
+    public @Nullable Object instance(String name) {
+        return scope().existing(name);
+    }
 
     PrimaryScope scope() {
         if (scope == null) {
@@ -66,6 +75,7 @@ public final class MasterOnlyBeans implements BeanDefinitionRegistryPostProcesso
                 Class<?> type = beans.getType(name, false);
                 validator.check(original(name), type, beans.getMergedBeanDefinition(name));
                 if (type != null) {
+                    requireProxy(name, type);
                     marked.put(
                             name, new MarkedBean(name, type, declaredLazy.getOrDefault(name, definition.isLazyInit())));
                 }
@@ -76,6 +86,17 @@ public final class MasterOnlyBeans implements BeanDefinitionRegistryPostProcesso
         DependenciesFirst.install(beans, newScope);
         marked.values().forEach(bean -> replace(beans, bean));
         scope = newScope;
+    }
+
+    private static void requireProxy(String name, Class<?> type) {
+        if (!PrimaryProxyFactoryBean.canExtend(type) && ClassUtils.getAllInterfacesForClass(type).length == 0) {
+            throw MasterOnlyValidator.invalid(
+                    name,
+                    type,
+                    "has a " + (Modifier.isFinal(type.getModifiers()) ? "final" : "private")
+                            + " class without an interface, so no proxy can be created",
+                    "Make the class neither final (a record is final, too) nor private, or let it implement an interface.");
+        }
     }
 
     private static String original(String name) {

@@ -59,7 +59,7 @@ final class PrimaryGate implements MethodInterceptor {
             return scopedObject(method);
         }
         MethodKind kind = kinds.computeIfAbsent(method, this::kindOf);
-        Object target = createsBean(kind) ? scope.getOrCreate(bean) : scope.existing(bean);
+        Object target = createsBean(kind) ? scope.getOrCreate(bean) : scope.existing(bean.name());
         if (target != null) {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, invocation.getArguments());
             // A method that returns "this" must not expose the bean, which is destroyed on demotion.

@@ -54,15 +54,13 @@ final class PrimaryScope implements Scope {
 
         void creating(MarkedBean bean);
 
-        /** @param instance the bean, including the proxy for the application's own advice if there is one */
-        void created(MarkedBean bean, Object instance);
+        void created(MarkedBean bean);
 
         void creationFailed(MarkedBean bean);
     }
 
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, MarkedBean> markedBeans;
-    private final DeferredSchedules schedules = new DeferredSchedules(this);
     private final Map<String, Object> instances = new ConcurrentHashMap<>();
 
     // The lock guards the four collections below.
@@ -85,10 +83,6 @@ final class PrimaryScope implements Scope {
 
     void listener(CreationListener newListener) {
         this.listener = newListener;
-    }
-
-    DeferredSchedules schedules() {
-        return schedules;
     }
 
     ScopePhase phase() {
@@ -117,8 +111,8 @@ final class PrimaryScope implements Scope {
 
     /** Returns the instance or null, without creating the bean. */
     @Nullable
-    Object existing(MarkedBean bean) {
-        return instances.get(bean.name());
+    Object existing(String name) {
+        return instances.get(name);
     }
 
     /** Returns the instance, and creates the bean first if the phase allows. Returns null on standby. */
@@ -195,7 +189,7 @@ final class PrimaryScope implements Scope {
             instances.put(bean.name(), instance);
             newestFirst.addFirst(bean);
             isCreated = true;
-            creationListener.created(bean, instance);
+            creationListener.created(bean);
             return instance;
         } finally {
             beansInCreation.remove(bean.name());

@@ -1,5 +1,5 @@
 /**
- * Implements cold standby: beans with {@code @MasterOnly}, called marked beans here, are created when the node is
+ * Implements cold standby: beans with {@code @MasterOnly}, called marked beans here, are only created when the node is
  * promoted and destroyed when the node is demoted.
  */
 @NullMarked

@@ -23,6 +23,7 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.Drains;
@@ -78,6 +79,8 @@ class MasterRoleTest {
             TaskObserver.NONE,
             CallerContext.NONE);
     private Exception obstacle;
+
+    private static final MasterComponents NO_COMPONENTS = new MasterComponents(null, null);
 
     private final MasterDuties duties = new MasterDuties() {
         @Override
@@ -165,7 +168,7 @@ class MasterRoleTest {
 
     private MasterRole role(MasterDuties which) {
         return new MasterRole(
-                () -> new MasterRole.RoleCollaborators(executor, election, operations, which),
+                () -> new MasterRole.RoleCollaborators(executor, election, operations, which, NO_COMPONENTS),
                 audience,
                 dutiesThread::add,
                 LIMITS);
@@ -428,7 +431,8 @@ class MasterRoleTest {
             }
         };
         role[0] = new MasterRole(
-                () -> new MasterRole.RoleCollaborators(executor, election, operations, MasterDuties.NONE),
+                () -> new MasterRole.RoleCollaborators(
+                        executor, election, operations, MasterDuties.NONE, NO_COMPONENTS),
                 watching,
                 dutiesThread::add,
                 LIMITS);

@@ -21,9 +21,9 @@ import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.MasterDuties;
+import org.hatask.internal.component.InvalidMasterOnlyException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.InvalidMasterOnlyException;
 import org.hatask.internal.standby.StandbyStatus;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -157,11 +157,10 @@ class HaStandbyAutoConfigurationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cluster", "primary-backup"})
-    void withAnyOtherTopologyMarkedBeansAreOrdinaryOnes(String topology) {
+    void withoutColdStandbyMarkedBeansExistOnEveryNode(String topology) {
         anyTopology
                 .withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.topology=" + topology, "management.endpoints.web.exposure.include=ha")
-                .withUserConfiguration(Config.class, Prototype.class)
                 .run(context -> {
                     assertThat(MADE).hasValue(1);
                     assertThat(context.getBean(Desk.class).plain()).isEqualTo(2);
@@ -172,7 +171,7 @@ class HaStandbyAutoConfigurationTest {
     }
 
     @Test
-    void switchedOffMarkedBeansAreOrdinaryOnes() {
+    void switchedOffMarkedBeansExistFromTheStart() {
         cold.withConfiguration(AutoConfigurations.of(HaLoneNodeAutoConfiguration.class))
                 .withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")

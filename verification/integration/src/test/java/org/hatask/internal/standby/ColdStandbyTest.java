@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
+import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,6 +21,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaException;
 import org.hatask.MasterOnly;
 import org.hatask.StandbyException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.component.ComponentHost;
+import org.hatask.internal.component.ComponentScanner;
+import org.hatask.internal.component.MarkedBeans;
+import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.standby.StandbyStatus.StandbyState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +46,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -49,7 +62,6 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
@@ -88,9 +100,48 @@ class ColdStandbyTest {
         }
 
         @Bean
+        static MarkedBeans markedBeans(ConfigurableListableBeanFactory beans) {
+            return new MarkedBeans(beans);
+        }
+
+        @Bean
+        MasterComponents components(
+                ConfigurableApplicationContext application, MarkedBeans marked, MasterOnlyBeans deferred) {
+            Node self = new Node("n1", "a", URI.create("http://n1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            Mastership inEveryEpoch = new Mastership() {
+                @Override
+                public long heldEpoch() {
+                    return 1;
+                }
+
+                @Override
+                public boolean isHeld(Partition partition, long epoch) {
+                    return true;
+                }
+            };
+            return new MasterComponents(
+                    new ComponentScanner(
+                            application.getBeanFactory(), marked, () -> new TaskRegistry(List.of()), null, true),
+                    new ComponentHost(
+                            application,
+                            marked,
+                            deferred::instance,
+                            new ClusterState(self, Runnable::run),
+                            () -> inEveryEpoch,
+                            Duration.ofSeconds(10),
+                            System::nanoTime));
+        }
+
+        @Bean
+        SmartInitializingSingleton scan(MasterComponents components) {
+            return components::scan;
+        }
+
+        @Bean
         ColdStandby coldStandby(
-                ConfigurableApplicationContext application, MasterOnlyBeans marked, Environment environment) {
-            return new ColdStandby(application, marked, Duration.ofSeconds(10), Clock.systemUTC(), System::nanoTime);
+                ConfigurableApplicationContext application, MasterOnlyBeans marked, MasterComponents components) {
+            return new ColdStandby(
+                    application, marked, components, Duration.ofSeconds(10), Clock.systemUTC(), System::nanoTime);
         }
     }
 

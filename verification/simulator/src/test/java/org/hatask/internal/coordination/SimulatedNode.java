@@ -240,7 +240,7 @@ final class SimulatedNode implements MastershipListener {
     /** Returns whether this node would start a MASTER task that was sent for the given epoch. */
     boolean admitsTask(long epoch) {
         long asked = mutation == Mutation.NO_EPOCH_CHECK ? heldEpoch() : epoch;
-        return masterTasks.refusal(Partition.CLUSTER, asked, node.id()) == null;
+        return masterTasks.refusal("tasks", Partition.CLUSTER, asked, node.id()) == null;
     }
 
     void submit(CommandKind kind, String nodeId) {

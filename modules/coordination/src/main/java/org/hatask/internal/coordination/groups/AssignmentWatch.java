@@ -3,6 +3,7 @@ package org.hatask.internal.coordination.groups;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeComponents;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordCache;
@@ -128,7 +130,30 @@ final class AssignmentWatch {
                             ? candidate
                             : candidate.drainedFor(node.missingLabels().groups().keySet()));
         }
-        return preferNodesWithLinks(candidates, members);
+        return preferNodesWithComponents(preferNodesWithLinks(candidates, members), members);
+    }
+
+    /** Excludes a node from each group whose {@code @MasterOnly} beans fail or are missing there, if a better node can lead the group. */
+    private static List<GroupCandidate> preferNodesWithComponents(
+            List<GroupCandidate> candidates, Map<String, Node> members) {
+        if (members.values().stream().map(Node::components).distinct().count() < 2) {
+            return candidates;
+        }
+        Map<GroupCandidate, NodeComponents> components = new IdentityHashMap<>();
+        candidates.forEach(
+                candidate -> Optional.ofNullable(members.get(candidate.leader().incarnation()))
+                        .ifPresent(node -> components.put(candidate, node.components())));
+        return candidates.stream()
+                .map(candidate -> {
+                    NodeComponents own = components.get(candidate);
+                    return candidate.drainedFor(candidate.groups().keySet().stream()
+                            .filter(group -> own != null
+                                    && components.entrySet().stream()
+                                            .anyMatch(other -> other.getKey().mayBecomeMaster(group, 1)
+                                                    && own.yieldsTo(other.getValue(), group)))
+                            .collect(Collectors.toSet()));
+                })
+                .toList();
     }
 
     /**

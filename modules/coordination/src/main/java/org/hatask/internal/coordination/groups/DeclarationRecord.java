@@ -75,7 +75,7 @@ record DeclarationRecord(Map<String, Version> versions, Map<String, List<Long>> 
             own.tasks().forEach((name, here) -> {
                 String there = placements.getOrDefault(hash(name), here);
                 if (!there.equals(here)) {
-                    conflicts.add("task '" + name + "' has " + Placements.describe(here) + " here, but "
+                    conflicts.add(Placements.describeName(name) + " has " + Placements.describe(here) + " here, but "
                             + Placements.describe(there) + " there");
                 }
             });

@@ -1,7 +1,9 @@
-package org.hatask.internal.standby;
+package org.hatask.internal.component;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -9,29 +11,30 @@ import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /**
- * Controls the {@code @Scheduled} methods of {@code @MasterOnly} beans (the <em>marked</em> beans), which exist only
- * while this node is the master. The methods start only after the whole promotion to master has succeeded, and are
- * cancelled first on demotion. Without this class, Spring would schedule a scoped bean as soon as the bean is created.
- * Spring would also fail to cancel the schedules of a proxied bean, because the destruction callback receives the
- * target.
+ * Controls the {@code @Scheduled} methods of {@code @MasterOnly} beans (the <em>marked</em> beans). The methods are
+ * scheduled at each start of the bean, and cancelled at each stop. Without this class, Spring would schedule them as soon
+ * as the bean is created.
  *
  * <p>One post-processor before Spring's scheduling processor wraps the bean in an object that Spring ignores. A second
  * one directly after Spring's processor unwraps the bean, so no other processor sees the wrapper.
  */
 final class DeferredSchedules {
 
-    private final PrimaryScope scope;
+    /** The bean whose methods the current thread is scheduling. */
+    private static final ThreadLocal<@Nullable Object> STARTING = new ThreadLocal<>();
+
+    private final Predicate<String> isMarked;
     private final List<ScheduledAnnotationBeanPostProcessor> schedulers = new CopyOnWriteArrayList<>();
 
-    DeferredSchedules(PrimaryScope scope) {
-        this.scope = scope;
+    DeferredSchedules(Predicate<String> isMarked) {
+        this.isMarked = isMarked;
     }
 
     /** A wrapper that Spring's scheduling processor ignores. */
     private record HiddenBean(Object bean) implements AopInfrastructureBean {}
 
     /** Inserts the two post-processors. Must be called after all post-processors are registered and sorted. */
-    void install(AbstractBeanFactory beans) {
+    synchronized void install(AbstractBeanFactory beans) {
         if (!schedulers.isEmpty()) {
             return;
         }
@@ -46,19 +49,28 @@ final class DeferredSchedules {
         }
     }
 
-    void start(MarkedBean bean, Object instance) {
-        schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, bean.targetName()));
+    void start(String name, Object instance) {
+        STARTING.set(instance);
+        try {
+            schedulers.forEach(scheduler -> scheduler.postProcessAfterInitialization(instance, name));
+        } finally {
+            STARTING.remove();
+        }
+    }
+
+    static boolean isStarting(Object bean) {
+        return STARTING.get() == bean;
     }
 
     /**
      * Cancels the bean's schedules. Spring 6 registers them under the proxy, and Spring 7 under the innermost target.
      */
-    void cancel(MarkedBean bean, Object instance) {
+    void cancel(String name, Object instance) {
         for (Object proxyOrTarget = instance;
                 proxyOrTarget != null;
                 proxyOrTarget = AopProxyUtils.getSingletonTarget(proxyOrTarget)) {
             for (ScheduledAnnotationBeanPostProcessor scheduler : schedulers) {
-                scheduler.postProcessBeforeDestruction(proxyOrTarget, bean.targetName());
+                scheduler.postProcessBeforeDestruction(proxyOrTarget, name);
             }
         }
     }
@@ -67,7 +79,7 @@ final class DeferredSchedules {
 
         @Override
         public Object postProcessAfterInitialization(Object bean, String beanName) {
-            return scope.findByTargetName(beanName) == null ? bean : new HiddenBean(bean);
+            return isMarked.test(beanName) ? new HiddenBean(bean) : bean;
         }
     }
 

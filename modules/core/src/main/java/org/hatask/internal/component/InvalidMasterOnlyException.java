@@ -1,4 +1,4 @@
-package org.hatask.internal.standby;
+package org.hatask.internal.component;
 
 import org.hatask.HaException;
 

@@ -1,4 +1,4 @@
-package org.hatask.internal.standby;
+package org.hatask.internal.component;
 
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
@@ -17,22 +17,31 @@ import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.event.GenericApplicationListener;
 import org.springframework.context.event.SmartApplicationListener;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. A bean with that
- * annotation (a <em>marked</em> bean) is replaced by a proxy, and exists only between the promotion of this node to
- * master and its demotion. Types of optional libraries are referenced by name.
+ * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. Types of optional libraries are referenced by name.
  */
-record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
+public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
 
     private static final String REMOVE_ANNOTATION_REMEDY =
             "Remove @MasterOnly from this bean, and mark the beans that contain the business logic instead.";
+
+    private static final String LIFECYCLE_REMEDY = "Implement SmartLifecycle, and move the code to start() and stop().";
+
+    private static final Set<String> EVENTS_OUTSIDE_OF_A_RUN = Set.of(
+            "org.springframework.context.event.ContextRefreshedEvent",
+            "org.springframework.boot.context.event.ApplicationStartedEvent",
+            "org.springframework.boot.context.event.ApplicationReadyEvent",
+            "org.hatask.MasterGainedEvent",
+            "org.hatask.MasterLostEvent");
 
     private static final String PART_OF_THE_CONTAINER =
             "is Spring infrastructure, which every node needs before a promotion";
@@ -73,7 +82,7 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
      * @param type the declared type of the bean, or null if the type cannot be determined
      * @throws InvalidMasterOnlyException if the bean does not support {@code @MasterOnly}
      */
-    void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
+    public void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
         if (type == null) {
             throw invalid(
                     name,
@@ -97,6 +106,11 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                 throw invalid(name, type, why, REMOVE_ANNOTATION_REMEDY);
             }
         });
+        if (isOfType(type, "org.springframework.boot.ApplicationRunner")
+                || isOfType(type, "org.springframework.boot.CommandLineRunner")) {
+            throw invalid(
+                    name, type, "is a runner, which Spring Boot calls at the startup of every node", LIFECYCLE_REMEDY);
+        }
         MergedAnnotations annotations = MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY);
         REASONS_BY_REFUSED_ANNOTATION.forEach((refused, why) -> {
             if (annotations.isPresent(refused)) {
@@ -105,13 +119,36 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         });
         checkDeclaresNoBeans(name, type);
         checkNoListeners(name, type);
-        if (!PrimaryProxyFactoryBean.canExtend(type) && ClassUtils.getAllInterfacesForClass(type).length == 0) {
-            throw invalid(
-                    name,
-                    type,
-                    "has a " + (Modifier.isFinal(type.getModifiers()) ? "final" : "private")
-                            + " class without an interface, so no proxy can be created",
-                    "Make the class neither final (a record is final, too) nor private, or let it implement an interface.");
+        checkEventListeners(name, type);
+    }
+
+    private static void checkEventListeners(String name, Class<?> type) {
+        for (Method method :
+                ReflectionUtils.getUniqueDeclaredMethods(type, candidate -> MarkedBeans.isListener(candidate, type))) {
+            if (Modifier.isPrivate(method.getModifiers())
+                    || Modifier.isFinal(method.getModifiers())
+                    || Modifier.isFinal(type.getModifiers())
+                            && ClassUtils.getInterfaceMethodIfPossible(method, type)
+                                    .equals(method)) {
+                throw invalid(
+                        name,
+                        type,
+                        "its listener " + method.getName() + " cannot be intercepted",
+                        "Make the method and its class neither final nor private.");
+            }
+            EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class);
+            for (Class<?> event : listener == null || listener.classes().length == 0
+                    ? method.getParameterTypes()
+                    : listener.classes()) {
+                if (EVENTS_OUTSIDE_OF_A_RUN.contains(event.getName())) {
+                    throw invalid(
+                            name,
+                            type,
+                            "listens to " + event.getSimpleName()
+                                    + ", which is usually published while the bean is stopped",
+                            LIFECYCLE_REMEDY);
+                }
+            }
         }
     }
 
@@ -170,7 +207,8 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                 && ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
-    private static InvalidMasterOnlyException invalid(String name, @Nullable Class<?> type, String why, String remedy) {
+    /** Returns the exception for an invalid declaration. */
+    public static InvalidMasterOnlyException invalid(String name, @Nullable Class<?> type, String why, String remedy) {
         return new InvalidMasterOnlyException(
                 "Bean '" + name + "'" + (type == null ? "" : " of " + type.getName())
                         + " is marked with @MasterOnly but " + why + ".",

@@ -1,0 +1,66 @@
+package org.hatask.internal.autoconfigure;
+
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Membership;
+import org.hatask.internal.component.ComponentHost;
+import org.hatask.internal.component.ComponentMonitor;
+import org.hatask.internal.component.ComponentScanner;
+import org.hatask.internal.component.MarkedBeans;
+import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.standby.MasterOnlyBeans;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Runs the {@code @MasterOnly} beans (components) in every topology. */
+@Configuration(proxyBeanMethods = false)
+class HaComponentConfiguration {
+
+    @Bean
+    static MarkedBeans haMarkedBeans(ConfigurableListableBeanFactory beans) {
+        return new MarkedBeans(beans);
+    }
+
+    @Bean
+    MasterComponents haMasterComponents(
+            ConfigurableApplicationContext context,
+            MarkedBeans marked,
+            ObjectProvider<MasterOnlyBeans> coldStandby,
+            ClusterState cluster,
+            HaProperties properties) {
+        MasterOnlyBeans deferred = coldStandby.getIfAvailable();
+        return new MasterComponents(
+                new ComponentScanner(
+                        context.getBeanFactory(),
+                        marked,
+                        () -> context.getBean(TaskRegistrar.class).registry(),
+                        properties.partitions(),
+                        deferred != null),
+                new ComponentHost(
+                        context,
+                        marked,
+                        name -> deferred == null ? context.getBean(name) : deferred.instance(name),
+                        cluster,
+                        SingletonSupplier.of(() -> context.getBean(StoreGroups.class)),
+                        ShutdownDeadline.drainTimeout(context.getEnvironment()),
+                        System::nanoTime));
+    }
+
+    @Bean
+    ComponentMonitor haComponentMonitor(
+            MasterComponents components, ClusterState cluster, Membership membership, ApplicationContext context) {
+        return new ComponentMonitor(
+                components,
+                cluster,
+                membership::publishSelf,
+                stuck -> HaSupervisionConfiguration.publish(
+                        context, stuck ? LivenessState.BROKEN : LivenessState.CORRECT),
+                System::nanoTime);
+    }
+}

@@ -1,0 +1,311 @@
+package org.hatask.internal.component;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.hatask.internal.component.ComponentStatus.ComponentState;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.context.Lifecycle;
+import org.springframework.context.Phased;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Starts, checks and stops one {@code @MasterOnly} bean. The thread of the current {@link ComponentRunner} owns the
+ * state. Other threads only read the volatile fields and use the {@link ComponentRun}.
+ */
+final class Component {
+
+    private static final Logger log = LoggerFactory.getLogger(Component.class);
+
+    /** After this number of failures in a row, the node leaves the mastership to another node. */
+    private static final int MAX_FAILURES = 3;
+
+    private static final Duration FIRST_BACKOFF = Duration.ofMillis(500);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
+
+    /** A run of this length ends a row of failures. */
+    private static final Duration STABLE_RUN = Duration.ofMinutes(1);
+
+    /** The time that a component gets to stop after its invocations were interrupted. */
+    private static final Duration INTERRUPT_WAIT = Duration.ofSeconds(2);
+
+    final ComponentDefinition definition;
+
+    /** Completes after the first attempt to start the component. */
+    final CompletableFuture<Void> attempted = new CompletableFuture<>();
+
+    private final ComponentHost host;
+    private final AtomicReference<@Nullable ComponentRun> run;
+    private final List<Lifecycle> parts = new ArrayList<>();
+
+    /** The instance of the current run. Null while a lazy bean of cold standby does not exist. */
+    private @Nullable Object bean;
+
+    /** The bean, if the current run has started its lifecycle. */
+    private @Nullable Lifecycle started;
+
+    private boolean wasRunning;
+    private int runs;
+    private long retryAtNanos;
+    private volatile int failures;
+    private volatile ComponentStatus status;
+    private volatile long sinceNanos;
+
+    /** When the current step of a stop has started, or null. The wait for the tasks of a hand-over is not a step. */
+    private volatile @Nullable Long stoppingSinceNanos;
+
+    Component(ComponentDefinition definition, ComponentHost host) {
+        this.definition = definition;
+        this.host = host;
+        this.run = host.marked().runOf(definition.name());
+        this.status = new ComponentStatus(
+                definition.name(), definition.group(), ComponentState.STANDBY, 0, Instant.now(), null);
+    }
+
+    ComponentStatus status() {
+        ComponentStatus current = status;
+        if (isStuck()) {
+            return current.with(
+                    ComponentState.STUCK,
+                    "The bean has not stopped within " + Durations.format(host.timeout())
+                            + ". A hand-over waits for the bean. To force the hand-over, terminate this process");
+        }
+        return current.state() == ComponentState.STARTING && hasPassed(sinceNanos, host.timeout())
+                ? current.with(current.state(), "The bean has not started within " + Durations.format(host.timeout()))
+                : current;
+    }
+
+    boolean isStuck() {
+        Long since = stoppingSinceNanos;
+        return since != null && hasPassed(since, host.timeout().plus(INTERRUPT_WAIT));
+    }
+
+    boolean hasFailedRepeatedly() {
+        return failures >= MAX_FAILURES;
+    }
+
+    @Nullable
+    ComponentRun run() {
+        return run.get();
+    }
+
+    int phase() {
+        try {
+            return host.instances().apply(definition.name()) instanceof Phased phased ? phased.getPhase() : 0;
+        } catch (RuntimeException | LinkageError e) {
+            return 0; // The creation of a lazy bean has failed. The start reports the failure.
+        }
+    }
+
+    private boolean hasPassed(long sinceNanos, Duration duration) {
+        return host.nanoTime().getAsLong() - sinceNanos >= duration.toNanos();
+    }
+
+    private void enter(ComponentState state, long epoch, @Nullable String problem) {
+        sinceNanos = host.nanoTime().getAsLong();
+        status = new ComponentStatus(definition.name(), definition.group(), state, epoch, Instant.now(), problem);
+    }
+
+    /** Returns whether the component must be started: for the first time, after a backoff, or because a lazy bean now exists. */
+    boolean isDue(long epoch) {
+        return switch (status.state()) {
+            case STANDBY -> true;
+            case FAILED ->
+                hasPassed(retryAtNanos, Duration.ZERO)
+                        && host.mastership().get().isHeld(definition.partition(), epoch);
+            case RUNNING -> bean == null && host.instances().apply(definition.name()) != null;
+            case STARTING, STOPPING, STUCK -> false;
+        };
+    }
+
+    /** Creates the next run. */
+    void prepare(long epoch) {
+        enter(ComponentState.STARTING, epoch, status.problem());
+        bean = host.instances().apply(definition.name());
+        if (run.get() == null) {
+            Class<?> type = bean == null ? host.context().getType(definition.name()) : AopUtils.getTargetClass(bean);
+            run.set(new ComponentRun(
+                    definition,
+                    ClassUtils.getUserClass(Objects.requireNonNull(type)),
+                    epoch,
+                    ++runs,
+                    host.cluster().view().self().id(),
+                    host.mastership().get()));
+        }
+    }
+
+    /** Starts the bean's lifecycle, and then admits events. */
+    void start() {
+        ComponentRun current = Objects.requireNonNull(run.get());
+        if (bean instanceof Lifecycle lifecycle && !(bean instanceof SmartLifecycle smart && !smart.isAutoStartup())) {
+            if (!lifecycle.isRunning()) {
+                current.run(lifecycle::start);
+            }
+            started = lifecycle;
+            wasRunning = lifecycle.isRunning();
+        }
+        current.open();
+        // A component that fails again and again must not look healthy in between.
+        enter(ComponentState.RUNNING, status.epoch(), hasFailedRepeatedly() ? status.problem() : null);
+    }
+
+    /** Starts the parts and the scheduled methods. */
+    void activate() {
+        Object instance = bean;
+        if (instance != null) {
+            Objects.requireNonNull(run.get()).run(() -> {
+                host.context()
+                        .getBeanProvider(ComponentParts.class)
+                        .orderedStream()
+                        .forEach(finder -> parts.addAll(finder.find(definition.name(), instance)));
+                parts.forEach(Lifecycle::start);
+                host.marked().schedules().start(definition.name(), instance);
+            });
+            log.info(
+                    "Started the @MasterOnly bean '{}' as master of {} in epoch {}",
+                    definition.name(),
+                    definition.partition(),
+                    status.epoch());
+        }
+    }
+
+    /** Throws if the bean or a part has stopped by itself. */
+    void check() {
+        if (status.state() != ComponentState.RUNNING) {
+            return;
+        }
+        if (started == null || started.isRunning()) {
+            wasRunning = true;
+        } else if (wasRunning || hasPassed(sinceNanos, host.timeout())) { // start() may finish in the background.
+            throw new IllegalStateException("isRunning() is false");
+        }
+        for (Lifecycle part : parts) {
+            if (!part.isRunning()) {
+                throw new IllegalStateException(part + " is not running");
+            }
+        }
+        if (failures > 0 && hasPassed(sinceNanos, STABLE_RUN)) {
+            forgetFailures();
+        }
+    }
+
+    /** Called by the owner, or by any thread while there is no runner. */
+    void forgetFailures() {
+        failures = 0;
+        status = status.with(status.state(), null);
+    }
+
+    /** Stops the component after a failure, and plans the next start. */
+    void fail(Throwable error, CompletableFuture<?> lost) {
+        long epoch = status.epoch();
+        String problem = MasterComponents.describe(error);
+        Duration backoff = Durations.min(FIRST_BACKOFF.multipliedBy(1L << Math.min(failures, 10)), MAX_BACKOFF);
+        log.warn(
+                "The @MasterOnly bean '{}' has failed in epoch {}: {}. The bean starts again in {}. After {} failures in a"
+                        + " row, another node takes over if possible",
+                definition.name(),
+                epoch,
+                problem,
+                Durations.format(backoff),
+                MAX_FAILURES,
+                error);
+        status = status.with(status.state(), problem);
+        quiesce(host.timeout().dividedBy(2), lost);
+        stop();
+        failures = failures + 1;
+        retryAtNanos = host.nanoTime().getAsLong() + backoff.toNanos();
+        enter(ComponentState.FAILED, epoch, problem);
+    }
+
+    /**
+     * Stops the schedules, listeners and parts, and waits for the running invocations.
+     *
+     * @param limit after this time, the invocations are interrupted and the wait ends
+     * @param lost also ends the wait
+     */
+    void quiesce(Duration limit, CompletableFuture<?> lost) {
+        ComponentRun current = run.get();
+        if (current == null) {
+            return;
+        }
+        enter(ComponentState.STOPPING, status.epoch(), status.problem());
+        stoppingSinceNanos = sinceNanos;
+        CompletableFuture<Void> finished = current.close()
+                .completeOnTimeout(null, limit.toNanos(), TimeUnit.NANOSECONDS)
+                .thenRun(current::interrupt);
+        Object instance = bean;
+        if (instance != null) {
+            guarded(current, () -> host.marked().schedules().cancel(definition.name(), instance));
+        }
+        while (!parts.isEmpty()) {
+            guarded(current, parts.remove(parts.size() - 1)::stop);
+        }
+        CompletableFuture.anyOf(finished, lost).join();
+        if (!current.isBusy()) {
+            stoppingSinceNanos = null;
+        }
+    }
+
+    /** Stops the bean's lifecycle, after {@link #quiesce}. Blocks until no code of the run is known to be running. */
+    void stop() {
+        ComponentRun current = run.get();
+        if (current != null) {
+            if (stoppingSinceNanos == null) {
+                stoppingSinceNanos = host.nanoTime().getAsLong();
+            }
+            if (bean instanceof Lifecycle lifecycle) {
+                guarded(current, () -> stop(lifecycle));
+            }
+            current.close().join();
+            current.end();
+            run.set(null);
+            log.info("Stopped the @MasterOnly bean '{}' of epoch {}", definition.name(), status.epoch());
+        }
+        bean = null;
+        started = null;
+        stoppingSinceNanos = null;
+    }
+
+    private void stop(Lifecycle lifecycle) {
+        // A bean that has stopped by itself may still hold threads or connections.
+        if (started == null && !lifecycle.isRunning()) {
+            return;
+        }
+        if (lifecycle instanceof SmartLifecycle smart && smart.isRunning()) {
+            CompletableFuture<Void> stopped = new CompletableFuture<>();
+            smart.stop(() -> stopped.complete(null));
+            stopped.join();
+        } else {
+            lifecycle.stop();
+        }
+    }
+
+    /** Enters the state STANDBY, after {@link #stop}. */
+    void standBy() {
+        if (!hasFailedRepeatedly()) {
+            forgetFailures();
+        }
+        enter(ComponentState.STANDBY, 0, status.problem());
+    }
+
+    private void guarded(ComponentRun current, Runnable step) {
+        try {
+            current.run(step);
+        } catch (RuntimeException | Error e) {
+            log.warn(
+                    "Failed to stop the @MasterOnly bean '{}'; the bean counts as stopped, but may still be working. Fix its stop method",
+                    definition.name(),
+                    e);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package org.hatask.internal.component;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.StaleEpochException;
+import org.hatask.TaskContext;
+import org.hatask.internal.cluster.FenceFloors;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Partition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * One run of a component, from a start to the next stop, and the context that the component's threads see. Tracks the
+ * <em>invocations</em>, which are the running calls of scheduled methods and event listeners. The monitor guards the
+ * invocations.
+ */
+public final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
+
+    private enum RunPhase {
+        STARTING,
+        /** Admits invocations. */
+        OPEN,
+        /** Admits no invocations, but may still write. */
+        CLOSED,
+        ENDED
+    }
+
+    private final ComponentDefinition definition;
+    private final Class<?> type;
+    private final long epoch;
+    private final int number;
+    private final String nodeId;
+    private final Mastership mastership;
+
+    /** Has one entry for each invocation, so a thread with nested invocations appears several times. */
+    private final List<Thread> invocations = new ArrayList<>();
+
+    private final Set<Thread> interrupted = new HashSet<>();
+    private final CompletableFuture<Void> idle = new CompletableFuture<>();
+    private volatile RunPhase phase = RunPhase.STARTING;
+
+    ComponentRun(
+            ComponentDefinition definition,
+            Class<?> type,
+            long epoch,
+            int number,
+            String nodeId,
+            Mastership mastership) {
+        this.definition = definition;
+        this.type = type;
+        this.epoch = epoch;
+        this.number = number;
+        this.nodeId = nodeId;
+        this.mastership = mastership;
+    }
+
+    /** Returns the run that is registering the scheduled methods of this bean on the current thread, or null. */
+    public static @Nullable ComponentRun scheduling(Object bean) {
+        return DeferredSchedules.isStarting(bean) && TaskContext.current() instanceof ComponentRun run ? run : null;
+    }
+
+    /** Calls a scheduled method or a listener with this context. Does nothing and returns null unless the run is open. */
+    public @Nullable Object invoke(Callable<@Nullable Object> invocation) {
+        Thread thread = Thread.currentThread();
+        synchronized (this) {
+            if (phase != RunPhase.OPEN || !isHeld()) {
+                return null;
+            }
+            invocations.add(thread);
+        }
+        try {
+            return call(invocation);
+        } finally {
+            synchronized (this) {
+                invocations.remove(thread);
+                if (!invocations.contains(thread) && interrupted.remove(thread)) {
+                    Thread.interrupted(); // The thread belongs to the application, and continues with other work.
+                }
+                completeIfIdle();
+            }
+        }
+    }
+
+    private @Nullable Object call(Callable<@Nullable Object> work) {
+        try {
+            return TaskContext.callWith(this, work);
+        } catch (Exception e) {
+            ReflectionUtils.rethrowRuntimeException(e);
+            return null;
+        }
+    }
+
+    /** Runs a lifecycle method with this context. */
+    void run(Runnable work) {
+        call(() -> {
+            work.run();
+            return null;
+        });
+    }
+
+    synchronized void open() {
+        if (phase == RunPhase.STARTING) {
+            phase = RunPhase.OPEN;
+        }
+    }
+
+    /** Admits no more invocations. The future completes when the running invocations have finished. */
+    synchronized CompletableFuture<Void> close() {
+        if (phase != RunPhase.ENDED) {
+            phase = RunPhase.CLOSED;
+        }
+        completeIfIdle();
+        return idle.copy();
+    }
+
+    private void completeIfIdle() {
+        if (invocations.isEmpty() && phase.compareTo(RunPhase.CLOSED) >= 0) {
+            idle.complete(null);
+        }
+    }
+
+    synchronized void interrupt() {
+        invocations.stream().filter(interrupted::add).forEach(Thread::interrupt);
+    }
+
+    /** Interrupts the invocations, and rejects all later writes. */
+    synchronized void end() {
+        phase = RunPhase.ENDED;
+        interrupt();
+    }
+
+    synchronized boolean isBusy() {
+        return !invocations.isEmpty();
+    }
+
+    /** Returns whether the bean has been started and has not been stopped yet. */
+    boolean isStarted() {
+        RunPhase current = phase;
+        return current == RunPhase.OPEN || current == RunPhase.CLOSED;
+    }
+
+    private boolean isHeld() {
+        return mastership.isHeld(definition.partition(), epoch);
+    }
+
+    @Override
+    public String taskName() {
+        return definition.name();
+    }
+
+    @Override
+    public String taskId() {
+        return definition.name() + "-" + epoch;
+    }
+
+    @Override
+    public int attempt() {
+        return number;
+    }
+
+    @Override
+    public OptionalLong epoch() {
+        return OptionalLong.of(epoch);
+    }
+
+    @Override
+    public String partition() {
+        Partition partition = definition.partition();
+        return partition.isCluster() ? "" : partition.toString();
+    }
+
+    @Override
+    public Optional<Class<?>> masterOnlyClass() {
+        return Optional.of(type);
+    }
+
+    @Override
+    public Duration remaining() {
+        return Duration.ofDays(366);
+    }
+
+    @Override
+    public String callerNode() {
+        return nodeId;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return phase.compareTo(RunPhase.CLOSED) >= 0 || !isHeld();
+    }
+
+    @Override
+    public void checkMaster() {
+        if (phase == RunPhase.ENDED || !isHeld()) {
+            throw new StaleEpochException(
+                    "This thread works for the @MasterOnly bean '" + definition.name()
+                            + "' as started in epoch " + epoch
+                            + ", but the bean has been stopped since, or this node has lost the"
+                            + " mastership. The thread must stop. Create threads and executors in start(), and end them in stop()");
+        }
+    }
+
+    @Override
+    public FenceFloors fenceFloors() {
+        return mastership.fenceFloors();
+    }
+}

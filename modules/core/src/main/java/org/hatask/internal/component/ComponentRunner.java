@@ -1,0 +1,225 @@
+package org.hatask.internal.component;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import org.hatask.HaException;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.supervision.EngineThreads;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the components of one mastership for one period as master, on a thread of its own, so that a slow component
+ * delays neither the coordination nor other groups. The thread starts the components, restarts those that fail, and
+ * stops them in two steps:
+ *
+ * <ol>
+ *   <li>Before the {@code MASTER} tasks are drained, all schedules and listeners stop, and so do the components that no
+ *       task uses. Such a component may call tasks, and a call after the drain would wait for the next master.
+ *   <li>After the drain, the remaining components stop.
+ * </ol>
+ *
+ * <p>Other threads request these steps through futures. The monitor guards {@link #startingThread}.
+ */
+final class ComponentRunner {
+
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+    final long epoch;
+
+    final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+    private final List<Component> components;
+    private final Set<String> taskBeans;
+    private final ComponentHost host;
+
+    /** Completes with the time at which running invocations are interrupted. */
+    private final CompletableFuture<Long> stopRequested = new CompletableFuture<>();
+
+    private final CompletableFuture<Void> readyForDrain = new CompletableFuture<>();
+    private final CompletableFuture<Void> drained = new CompletableFuture<>();
+    private final CompletableFuture<Void> lost = new CompletableFuture<>();
+
+    /** The names of the beans that depend on each component, also indirectly. */
+    private final Map<Component, Set<String>> dependents = new HashMap<>();
+
+    private final Set<Component> startOrder = new LinkedHashSet<>();
+    private @Nullable Thread startingThread;
+
+    /** @param taskBeans the names of the beans with {@code MASTER} tasks of this mastership */
+    ComponentRunner(List<Component> components, Set<String> taskBeans, long epoch, ComponentHost host) {
+        this.components = components;
+        this.taskBeans = taskBeans;
+        this.epoch = epoch;
+        this.host = host;
+    }
+
+    /**
+     * Starts the thread.
+     *
+     * @param previous completes when the previous runner of this mastership has stopped
+     * @param ready completes when the application has started its other beans
+     */
+    void launch(Partition partition, CompletableFuture<?> previous, CompletableFuture<?> ready) {
+        Thread thread =
+                EngineThreads.create("ha-component-" + (partition.isCluster() ? "cluster" : partition.group()), () -> {
+                    try {
+                        previous.join();
+                        CompletableFuture.anyOf(ready, stopRequested).join();
+                        while (!stopRequested.isDone()) {
+                            startDue(false);
+                            components.forEach(component -> component.attempted.complete(null));
+                            LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+                            startOrder.forEach(component -> attempt(component, component::check, false));
+                        }
+                    } finally {
+                        stopAll();
+                    }
+                });
+        thread.setContextClassLoader(host.context().getClassLoader());
+        thread.start();
+        stopRequested.thenRun(() -> LockSupport.unpark(thread));
+    }
+
+    /**
+     * Starts the components that are due: first their lifecycles, and then their parts and schedules.
+     *
+     * @param strict whether the first failure throws a {@link HaException} instead of planning a restart
+     */
+    void startDue(boolean strict) {
+        if (startOrder.isEmpty()) {
+            components.stream()
+                    .sorted(Comparator.comparingInt(Component::phase))
+                    .toList()
+                    .forEach(this::order);
+        }
+        List<Component> running = new ArrayList<>();
+        for (Component component : startOrder) {
+            if (component.isDue(epoch)
+                    && attempt(component, () -> component.prepare(epoch), strict)
+                    && attempt(component, component::start, strict)) {
+                running.add(component);
+            }
+        }
+        running.forEach(component -> attempt(component, component::activate, strict));
+    }
+
+    /** Adds the component after its dependencies. As in Spring, a dependency takes precedence over the phase. */
+    private void order(Component component) {
+        if (!dependents.containsKey(component)) {
+            dependents.put(component, dependentsOf(component.definition.name(), new HashSet<>()));
+            components.stream()
+                    .filter(other -> dependentsOf(other.definition.name(), new HashSet<>())
+                            .contains(component.definition.name()))
+                    .forEach(this::order);
+            startOrder.add(component);
+        }
+    }
+
+    /** Adds the bean and its dependents to the set. */
+    private Set<String> dependentsOf(String name, Set<String> found) {
+        if (found.add(name)) {
+            for (String dependent : host.context().getBeanFactory().getDependentBeans(name)) {
+                dependentsOf(MarkedBeans.publicName(dependent), found);
+            }
+        }
+        return found;
+    }
+
+    /** Runs a step that a stop interrupts, and returns whether the step has succeeded. */
+    private boolean attempt(Component component, Runnable step, boolean strict) {
+        synchronized (this) {
+            if (stopRequested.isDone()) {
+                return false;
+            }
+            startingThread = Thread.currentThread();
+        }
+        Throwable failure = null;
+        try {
+            step.run();
+        } catch (Throwable e) { // An Error too, such as a missing class.
+            failure = e;
+        }
+        synchronized (this) {
+            startingThread = null;
+        }
+        if (!strict) {
+            Thread.interrupted(); // An interrupt that was meant for a start must not shorten a stop.
+        }
+        if (failure != null && strict) {
+            throw new HaException(
+                    "Bean '" + component.definition.name() + "' failed to start: " + MasterComponents.describe(failure),
+                    failure);
+        } else if (failure != null && !stopRequested.isDone()) {
+            component.fail(failure, lost);
+        }
+        return failure == null;
+    }
+
+    private void stopAll() {
+        List<Component> stopOrder = new ArrayList<>(startOrder);
+        Collections.reverse(stopOrder);
+        long deadline = stopRequested.getNow(host.nanoTime().getAsLong());
+        components.stream().map(Component::run).forEach(run -> {
+            if (run != null) {
+                run.close();
+            }
+        });
+        stopOrder.forEach(component ->
+                component.quiesce(Duration.ofNanos(deadline - host.nanoTime().getAsLong()), lost));
+        stopOrder.stream()
+                .filter(component -> Collections.disjoint(dependents.getOrDefault(component, Set.of()), taskBeans))
+                .forEach(Component::stop);
+        readyForDrain.complete(null);
+        drained.join();
+        stopOrder.forEach(Component::stop);
+        components.forEach(Component::standBy);
+        stopped.complete(null);
+    }
+
+    /**
+     * Requests the first step of the stop.
+     *
+     * @param deadlineNanos when the running invocations are interrupted
+     * @return completes when the tasks may be drained
+     */
+    synchronized CompletableFuture<Void> stopBeforeDrain(long deadlineNanos) {
+        if (stopRequested.complete(deadlineNanos) && startingThread != null) {
+            startingThread.interrupt();
+        }
+        return readyForDrain;
+    }
+
+    /** Requests both steps of the stop, and returns {@link #stopped}. */
+    CompletableFuture<Void> stop(long deadlineNanos) {
+        stopBeforeDrain(deadlineNanos);
+        drained.complete(null);
+        return stopped;
+    }
+
+    /** Rejects all further writes, interrupts the invocations, and stops the components without waiting for tasks. */
+    CompletableFuture<Void> abort() {
+        lost.complete(null);
+        stop(host.nanoTime().getAsLong());
+        for (Component component : components) {
+            ComponentRun run = component.run();
+            if (run != null) {
+                run.end();
+            }
+        }
+        return stopped;
+    }
+
+    boolean isAborted() {
+        return lost.isDone();
+    }
+}

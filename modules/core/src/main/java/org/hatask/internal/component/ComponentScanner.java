@@ -1,0 +1,104 @@
+package org.hatask.internal.component;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.hatask.MasterOnly;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Labels;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.Lifecycle;
+
+/**
+ * Reads and validates the declarations of the {@code @MasterOnly} beans, after the singletons have been created.
+ *
+ * @param partitions the configured partition counts by group, or null if the topology has no groups
+ * @param deferred whether cold standby has moved the beans behind proxies, and has validated their types
+ */
+public record ComponentScanner(
+        ConfigurableListableBeanFactory beans,
+        MarkedBeans marked,
+        Supplier<TaskRegistry> tasks,
+        @Nullable Map<String, Integer> partitions,
+        boolean deferred) {
+
+    /** @throws InvalidMasterOnlyException if a declaration is invalid */
+    List<ComponentDefinition> scan() {
+        List<ComponentDefinition> found = new ArrayList<>();
+        for (String name : beans.getBeanDefinitionNames()) {
+            boolean isProxy = beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name));
+            MasterOnly annotation =
+                    isProxy || beans.getBeanDefinition(name).isAbstract() ? null : marked.annotation(name);
+            if (annotation != null) {
+                Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+                if (!deferred) {
+                    new MasterOnlyValidator(beans)
+                            .check(MarkedBeans.publicName(name), type, beans.getMergedBeanDefinition(name));
+                }
+                found.add(define(
+                        MarkedBeans.publicName(name),
+                        annotation,
+                        type != null && Lifecycle.class.isAssignableFrom(type)));
+            }
+        }
+        return found;
+    }
+
+    private ComponentDefinition define(String name, MasterOnly annotation, boolean hasLifecycle) {
+        String declared = resolve(annotation.group());
+        Set<String> requires = Labels.parse(Arrays.stream(annotation.requires()).map(this::resolve));
+        if (!declared.isEmpty()
+                && !TaskDefinitionFactory.GROUP.matcher(declared).matches()) {
+            throw invalid(
+                    name,
+                    "has the invalid group name '" + declared + "'",
+                    "Use up to 50 letters, digits, dots, hyphens and underscores.");
+        }
+        if (!Labels.areValid(requires)) {
+            throw invalid(name, "requires invalid labels", "Use " + Labels.SYNTAX + ".");
+        }
+        if (declared.isEmpty() && !requires.isEmpty()) {
+            throw invalid(
+                    name,
+                    "requires labels without a group, and labels do not affect the election of the cluster's master",
+                    "Set a group.");
+        }
+        if (partitions != null && partitions.getOrDefault(declared, 1) != 1) {
+            throw invalid(
+                    name,
+                    "its group '" + declared + "' has several partitions, and so several masters",
+                    "Give the bean a group of its own.");
+        }
+        String group = partitions == null ? "" : declared;
+        for (TaskDefinition task : tasks.get().all()) {
+            if (hasLifecycle
+                    && task.beanName().equals(name)
+                    && (task.role() != Role.MASTER || !task.group().equals(group))) {
+                throw invalid(
+                        name,
+                        "its task '" + task + "' could run on a node where the bean is stopped",
+                        "Declare the task with role = MASTER"
+                                + (declared.isEmpty() ? " and no group" : " and group = \"" + declared + "\"")
+                                + ", or move it to another bean.");
+            }
+        }
+        return new ComponentDefinition(name, group, requires, hasLifecycle);
+    }
+
+    private String resolve(String text) {
+        return String.valueOf(beans.resolveEmbeddedValue(text));
+    }
+
+    private static InvalidMasterOnlyException invalid(String name, String why, String remedy) {
+        return MasterOnlyValidator.invalid(name, null, why, remedy);
+    }
+}

@@ -1,0 +1,192 @@
+package org.hatask.internal.component;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.HaTask;
+import org.hatask.MasterOnly;
+import org.hatask.internal.cluster.DefaultReturnValue;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.Lifecycle;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the beans with {@link MasterOnly} (the <em>marked</em> beans), and keeps Spring from running their lifecycle
+ * methods, scheduled methods and event listeners. Thread-safe.
+ */
+public final class MarkedBeans implements BeanPostProcessor {
+
+    private final ConfigurableListableBeanFactory beans;
+    private final Map<String, MasterOnly> created = new ConcurrentHashMap<>();
+    private final Map<String, AtomicReference<@Nullable ComponentRun>> runs = new ConcurrentHashMap<>();
+    private final DeferredSchedules schedules = new DeferredSchedules(created::containsKey);
+
+    public MarkedBeans(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    DeferredSchedules schedules() {
+        return schedules;
+    }
+
+    /** Returns the holder of the bean's latest run. */
+    AtomicReference<@Nullable ComponentRun> runOf(String name) {
+        return runs.computeIfAbsent(name, any -> new AtomicReference<>());
+    }
+
+    /** Returns the annotation of a bean, which need not exist yet, or null. */
+    @Nullable
+    MasterOnly annotation(String name) {
+        MasterOnly found = created.get(name);
+        return found != null ? found : beans.findAnnotationOnBean(name, MasterOnly.class, false);
+    }
+
+    /** Returns the name under which a bean is injected. With cold standby, that is the name of its proxy. */
+    static String publicName(String name) {
+        return ScopedProxyUtils.isScopedTarget(name) ? ScopedProxyUtils.getOriginalBeanName(name) : name;
+    }
+
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (beans.containsBeanDefinition(name) && !(bean instanceof AopInfrastructureBean)) {
+            Method factory = ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod();
+            MasterOnly found =
+                    factory == null ? null : AnnotatedElementUtils.findMergedAnnotation(factory, MasterOnly.class);
+            if (found == null) {
+                found = AnnotatedElementUtils.findMergedAnnotation(AopUtils.getTargetClass(bean), MasterOnly.class);
+            }
+            if (found != null) {
+                created.put(name, found);
+                schedules.install((AbstractBeanFactory) beans);
+            }
+        }
+        return bean;
+    }
+
+    /** Adds the advice that lets event listeners run only within a {@link ComponentRun}. */
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (!created.containsKey(name)) {
+            return bean;
+        }
+        Class<?> type = AopUtils.getTargetClass(bean);
+        if (!AopUtils.canApply(new GuardedMethods(), type)) {
+            return bean;
+        }
+        AtomicReference<@Nullable ComponentRun> run = runOf(publicName(name));
+        Advisor guard =
+                new DefaultPointcutAdvisor(new GuardedMethods(), (MethodInterceptor) call -> invoke(run.get(), call));
+        if (bean instanceof Advised advised && !advised.isFrozen()) {
+            // The guard must run on the thread of the method, and must include the commit of its transaction.
+            Advisor[] advisors = advised.getAdvisors();
+            int position = advisors.length;
+            while (position > 0 && !(advisors[position - 1] instanceof AsyncAnnotationAdvisor)) {
+                position--;
+            }
+            advised.addAdvisor(position, guard);
+            return bean;
+        }
+        ProxyFactory factory = new ProxyFactory(bean);
+        factory.setProxyTargetClass(!Modifier.isFinal(bean.getClass().getModifiers()));
+        factory.addAdvisor(guard);
+        return factory.getProxy(beans.getBeanClassLoader());
+    }
+
+    private static @Nullable Object invoke(@Nullable ComponentRun run, MethodInvocation call) throws Throwable {
+        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+        Object result = run == null
+                ? null
+                : run.invoke(() -> {
+                    try {
+                        return call.proceed();
+                    } catch (Throwable e) {
+                        failure.set(e);
+                        return null;
+                    }
+                });
+        Throwable thrown = failure.get();
+        if (thrown != null) {
+            throw thrown;
+        }
+        return result != null ? result : DefaultReturnValue.of(call.getMethod().getReturnType());
+    }
+
+    /** Returns whether the method listens to events and is not a task. A task is sent to the master instead of being skipped. */
+    static boolean isListener(Method method, Class<?> type) {
+        boolean onApplicationEvent = ApplicationListener.class.isAssignableFrom(type)
+                && method.getName().equals("onApplicationEvent")
+                && method.getParameterCount() == 1
+                && ApplicationEvent.class.isAssignableFrom(method.getParameterTypes()[0]);
+        return (onApplicationEvent || AnnotatedElementUtils.hasAnnotation(method, EventListener.class))
+                && !AnnotatedElementUtils.hasAnnotation(method, HaTask.class);
+    }
+
+    /** Matches the listeners, and the scheduled methods that leave the scheduler's thread. */
+    private static final class GuardedMethods extends StaticMethodMatcherPointcut {
+
+        @Override
+        public boolean matches(Method called, Class<?> type) {
+            Method method = AopUtils.getMostSpecificMethod(called, type);
+            return isListener(method, type)
+                    || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                            && !AnnotatedElementUtils.hasAnnotation(method, HaTask.class)
+                            && !AnnotatedElementUtils.findMergedRepeatableAnnotations(
+                                            method, Scheduled.class, Schedules.class)
+                                    .isEmpty();
+        }
+    }
+
+    /**
+     * Hides beans from Spring's lifecycle processor. The processor keeps its settings, and only gets a bean factory that
+     * omits these beans. Must be called before the context looks up the processor, at the end of its refresh.
+     */
+    void hideLifecycles(Set<String> names) {
+        String processorName = AbstractApplicationContext.LIFECYCLE_PROCESSOR_BEAN_NAME;
+        if (!beans.containsLocalBean(processorName)) {
+            beans.registerSingleton(processorName, new DefaultLifecycleProcessor());
+        }
+        if (!(beans.getBean(processorName) instanceof DefaultLifecycleProcessor processor)) {
+            throw new InvalidMasterOnlyException(
+                    "The bean '" + processorName + "' would start the @MasterOnly beans " + names + " on every node.",
+                    "Let its class extend DefaultLifecycleProcessor.");
+        }
+        ProxyFactory factory = new ProxyFactory(ConfigurableListableBeanFactory.class, (MethodInterceptor) call -> {
+            Object result = call.proceed();
+            return result instanceof String[] found
+                            && Arrays.asList(call.getArguments()).contains(Lifecycle.class)
+                    ? Arrays.stream(found).filter(name -> !names.contains(name)).toArray(String[]::new)
+                    : result;
+        });
+        factory.setTarget(beans);
+        processor.setBeanFactory(
+                (ConfigurableListableBeanFactory) factory.getProxy(ClassUtils.getDefaultClassLoader()));
+    }
+}
