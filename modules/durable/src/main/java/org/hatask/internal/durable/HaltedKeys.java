@@ -44,9 +44,10 @@ public record HaltedKeys(String task, int count, List<HaltingTask> examples) {
         }
     }
 
-    /** Returns whether the task halts its key, provided that its name is ordered. */
+    /** Returns whether the task halts its key, provided that its name is ordered. An older version may have stored no key. */
     static boolean halts(TaskRecord task) {
-        return task.state() == TaskState.PARKED || task.state() == TaskState.FAILED && task.failedAt() != null;
+        return task.flow().key() != null
+                && (task.state() == TaskState.PARKED || task.state() == TaskState.FAILED && task.failedAt() != null);
     }
 
     /**
@@ -68,7 +69,7 @@ public record HaltedKeys(String task, int count, List<HaltingTask> examples) {
         }
         // A parked task may have been dismissed before its name became ordered.
         store.list(new TaskQuery(task, Set.of(TaskState.PARKED), null, PAGE_SIZE)).stream()
-                .filter(record -> record.failedAt() == null)
+                .filter(record -> halts(record) && record.failedAt() == null)
                 .forEach(record -> found.add(HaltingTask.of(record)));
         store.quarantined(task, PAGE_SIZE).forEach(id -> found.add(new HaltingTask(id, null, null, null, null)));
         return found.isEmpty()

@@ -131,10 +131,12 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return "SELECT state, COUNT(*) FROM (" + range.newest(state, "") + ") c GROUP BY state";
     });
 
-    /** Omits the corrupt rows of tasks that need neither a run nor an operator's decision. */
+    /** Omits the corrupt rows of tasks that have no key, or need neither a run nor an operator's decision. */
     private static final String QUARANTINED = "SELECT id FROM ("
-            + StateRange.unionAll(StateRange.UNKNOWN_RANGES, range -> range.newest("id, state, failed_at", ""))
-            + ") q WHERE failed_at IS NOT NULL OR state NOT IN ('UNREADABLE:SUCCEEDED', 'UNREADABLE:FAILED', 'UNREADABLE:CANCELLED')"
+            + StateRange.unionAll(
+                    StateRange.UNKNOWN_RANGES, range -> range.newest("id, state, failed_at, key_hash", ""))
+            + ") q WHERE key_hash IS NOT NULL"
+            + " AND (failed_at IS NOT NULL OR state NOT IN ('UNREADABLE:SUCCEEDED', 'UNREADABLE:FAILED', 'UNREADABLE:CANCELLED'))"
             + " ORDER BY id";
 
     private static final String BEFORE_POSITION = """

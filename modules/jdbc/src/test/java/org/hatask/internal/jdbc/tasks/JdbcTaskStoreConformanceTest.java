@@ -45,6 +45,7 @@ import org.hatask.spi.Lease;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskCounts;
 import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -984,12 +985,20 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void quarantinedTasksAreListedUnlessTheyHaveEndedWithoutAFailure() {
-        TaskRecord waiting = submit(task("mail").build(newest));
+    void quarantinedTasksAreListedIfTheyHaltAKey() {
+        TaskFlow keyed = new TaskFlow("a", 0, true, null);
+        TaskRecord waiting = submit(task("mail").build(newest).withFlow(keyed));
         corrupt("ha_task", "state = 'UNREADABLE:PENDING'", waiting);
-        corrupt("ha_task", "state = 'UNREADABLE:SUCCEEDED'", submit(task("mail").build(newest)));
-        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", submit(task("fax").build(newest)));
-        submit(task("mail").build(newest));
+        corrupt(
+                "ha_task",
+                "state = 'UNREADABLE:SUCCEEDED'",
+                submit(task("mail").build(newest).withFlow(keyed)));
+        corrupt(
+                "ha_task",
+                "state = 'UNREADABLE:PENDING'",
+                submit(task("fax").build(newest).withFlow(keyed)));
+        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", submit(task("mail").build(newest)));
+        submit(task("mail").build(newest).withFlow(keyed));
 
         assertThat(newest.quarantined("mail", 10)).containsExactly(waiting.id());
     }
