@@ -1,8 +1,8 @@
 package org.hatask.internal.cluster;
 
 /**
- * The work, other than tasks, that a node starts when it becomes master (promotion) and stops when its mastership ends (demotion), such as
- * beans that run only on the master. The methods are called by one thread at a time and may block. Calls of {@link #onPromoted} and
+ * The work, other than tasks, that a node starts when it becomes master (promotion) and stops when its mastership ends (demotion), namely
+ * the beans of a cold standby. The methods are called by one thread at a time and may block. Calls of {@link #onPromoted} and
  * {@link #onDemoted} alternate.
  */
 public interface MasterDuties {

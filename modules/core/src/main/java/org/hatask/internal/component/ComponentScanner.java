@@ -13,6 +13,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -39,7 +40,7 @@ public record ComponentScanner(
             MasterOnly annotation =
                     isProxy || beans.getBeanDefinition(name).isAbstract() ? null : marked.annotation(name);
             if (annotation != null) {
-                Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+                Class<?> type = typeOf(name);
                 if (!deferred) {
                     new MasterOnlyValidator(beans)
                             .check(MarkedBeans.publicName(name), type, beans.getMergedBeanDefinition(name));
@@ -51,6 +52,14 @@ public record ComponentScanner(
             }
         }
         return found;
+    }
+
+    /** Returns the class behind any proxy, or the declared type of a bean that does not exist yet. */
+    private @Nullable Class<?> typeOf(String name) {
+        Object singleton = beans.getSingleton(name);
+        return singleton != null
+                ? AopProxyUtils.ultimateTargetClass(singleton)
+                : AutoProxyUtils.determineTargetClass(beans, name);
     }
 
     private ComponentDefinition define(String name, MasterOnly annotation, boolean hasLifecycle) {

@@ -1,0 +1,228 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import javax.sql.DataSource;
+import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
+import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.spi.JdbcFence;
+import org.hatask.support.EachGeneration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.CommandLineRunner;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.EventListener;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Tests the threads and the declarations of {@link MasterOnly} beans, on a node with {@code ha.enabled=false}. */
+@EachGeneration
+@Timeout(120)
+class MasterOnlyLoneNodeTest {
+
+    private final ApplicationContextRunner node = new ApplicationContextRunner()
+            .withUserConfiguration(Application.class)
+            .withPropertyValues("ha.enabled=false", "ha.cluster=test", "ha.groups.accounts.partitions=4");
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration({HaLoneNodeAutoConfiguration.class, HaFenceAutoConfiguration.class})
+    @EnableScheduling
+    @EnableAsync(proxyTargetClass = true)
+    @EnableTransactionManagement
+    static class Application {
+
+        @Bean
+        DataSource dataSource() {
+            return new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+        }
+
+        @Bean
+        TransactionTemplate transaction(DataSource dataSource) {
+            return new TransactionTemplate(new DataSourceTransactionManager(dataSource));
+        }
+    }
+
+    /** Passes the fence, and records the context of the thread. */
+    record Writer(JdbcFence fence, TransactionTemplate transaction, List<String> writes) {
+
+        String write(String where) {
+            String partition = TaskContext.current().partition();
+            transaction.execute(status -> fence.pass());
+            writes.add(where + " " + partition);
+            return partition;
+        }
+    }
+
+    @MasterOnly(group = "feeds")
+    static class Feed implements SmartLifecycle, ApplicationListener<PayloadApplicationEvent<Long>> {
+
+        static final List<String> WRITES = new CopyOnWriteArrayList<>();
+        static final List<ExecutorService> POOLS = new CopyOnWriteArrayList<>();
+
+        private final Writer writer;
+        private volatile boolean running;
+
+        Feed(JdbcFence fence, TransactionTemplate transaction) {
+            this.writer = new Writer(fence, transaction, WRITES);
+        }
+
+        @Override
+        public void start() {
+            writer.write("start");
+            new Thread(new FutureTask<>(new ForeignWork(writer))).start();
+            ExecutorService pool = Executors.newSingleThreadExecutor();
+            POOLS.add(pool);
+            pool.execute(() -> writer.write("pool"));
+            running = true;
+        }
+
+        public CompletableFuture<String> writeOn(ExecutorService pool) {
+            return CompletableFuture.supplyAsync(() -> writer.write("later"), pool);
+        }
+
+        @Scheduled(initialDelay = 1)
+        public void once() {
+            writer.write("schedule");
+        }
+
+        @Async
+        @EventListener
+        public void on(String event) {
+            writer.write("async listener");
+        }
+
+        @TransactionalEventListener
+        public void afterCommit(Integer event) {
+            WRITES.add("commit listener " + TaskContext.current().partition());
+        }
+
+        @Override
+        public void onApplicationEvent(PayloadApplicationEvent<Long> event) {
+            writer.write("listener");
+        }
+
+        @Override
+        public void stop() {
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
+        }
+    }
+
+    record ForeignWork(Writer writer) implements Callable<String> {
+
+        @Override
+        public String call() {
+            return writer.write("thread");
+        }
+    }
+
+    @Test
+    void theBeanRunsAfterTheStartupAndPassesTheFenceOnItsOwnThreads() {
+        node.withBean(Feed.class).run(context -> {
+            Feed feed = context.getBean(Feed.class);
+            assertThat(feed.isRunning()).isTrue();
+            context.publishEvent("event");
+            context.publishEvent(1L);
+            context.getBean(TransactionTemplate.class).executeWithoutResult(status -> context.publishEvent(1));
+            await().untilAsserted(() -> assertThat(Feed.WRITES)
+                    .containsExactlyInAnyOrder(
+                            "start feeds/0",
+                            "thread feeds/0",
+                            "pool feeds/0",
+                            "schedule feeds/0",
+                            "async listener feeds/0",
+                            "commit listener feeds/0",
+                            "listener feeds/0"));
+
+            // A pool may be shared with other code, which must not get the bean's epoch.
+            ExecutorService firstPool = Feed.POOLS.get(0);
+            assertThat(firstPool.submit(TaskContext::find).get()).isEmpty();
+
+            feed.stop();
+            await().until(() -> Feed.POOLS.size() == 2 && feed.isRunning());
+            assertThat(feed.writeOn(Feed.POOLS.get(1)).join()).isEqualTo("feeds/0");
+            assertThatThrownBy(feed.writeOn(firstPool)::join).hasCauseInstanceOf(StaleEpochException.class);
+            Feed.POOLS.forEach(ExecutorService::shutdown);
+        });
+    }
+
+    @MasterOnly(group = "a/b")
+    static class BadName {}
+
+    @MasterOnly(group = "accounts")
+    static class Partitioned {}
+
+    @MasterOnly(requires = "gpu")
+    static class LabelWithoutGroup {}
+
+    @MasterOnly
+    static class Runner implements CommandLineRunner {
+        @Override
+        public void run(String... arguments) {}
+    }
+
+    @MasterOnly
+    static class StartsWhenReady {
+        @EventListener(ApplicationReadyEvent.class)
+        void start() {}
+    }
+
+    @MasterOnly
+    static class TaskOnAnyNode extends MasterOnlyTest.Feed {
+
+        TaskOnAnyNode() {
+            super("feed");
+        }
+
+        @HaTask
+        public void poll() {}
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BadName, invalid group name",
+        "Partitioned, several partitions",
+        "LabelWithoutGroup, labels without a group",
+        "Runner, is a runner",
+        "StartsWhenReady, listens to ApplicationReadyEvent",
+        "TaskOnAnyNode, where the bean is stopped"
+    })
+    void aDeclarationThatCannotWorkFailsTheStartup(String type, String reason) throws ClassNotFoundException {
+        node.withBean(Class.forName(getClass().getName() + "$" + type)).run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(InvalidMasterOnlyException.class)
+                .hasMessageContaining(reason));
+    }
+}
