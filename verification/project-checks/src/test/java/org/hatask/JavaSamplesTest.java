@@ -52,6 +52,7 @@ class JavaSamplesTest {
             "org.springframework.beans.factory.ObjectProvider",
             "org.springframework.beans.factory.annotation.Qualifier",
             "org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest",
+            "org.springframework.cache.annotation.CacheEvict",
             "org.springframework.cloud.client.ServiceInstance",
             "org.springframework.cloud.client.loadbalancer.DefaultResponse",
             "org.springframework.cloud.loadbalancer.annotation.LoadBalancerClient",
