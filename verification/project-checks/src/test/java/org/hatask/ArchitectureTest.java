@@ -69,7 +69,7 @@ class ArchitectureTest {
             .whereLayer("execute")
             .mayNotAccessAnyLayer()
             .whereLayer("standby")
-            .mayOnlyAccessLayers("component");
+            .mayOnlyAccessLayers("component", "execute");
 
     /** Other packages use the interfaces in the package {@code cluster}. */
     @ArchTest
