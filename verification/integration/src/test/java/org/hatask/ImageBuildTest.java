@@ -102,6 +102,17 @@ class ImageBuildTest {
         assertThat(node.log()).contains("runs on the cloud platform KUBERNETES and would use a development ZooKeeper");
     }
 
+    @Test
+    void aMasterOnlyBeanStaysStoppedOnANodeThatIsNotMaster() {
+        JavaProcess node = run(application(AOT)
+                .arguments(
+                        "--" + TestNodes.KEY,
+                        "--ha.zookeeper.connect-string=127.0.0.1:1",
+                        "--ha.zookeeper.connection-timeout=10ms"));
+
+        assertThat(node.exitStatus()).as(node.logTail()).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {AOT, "-Dha.coordination.type=jdbc"})
     void aTrainingRunNeedsNoKeyAndNoStoreAndLeavesNoFile(String option) {

@@ -15,7 +15,9 @@ import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.spi.JdbcFence;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
@@ -174,6 +176,16 @@ class MasterOnlyLoneNodeTest {
             await().until(() -> Feed.POOLS.size() == 2 && feed.isRunning());
             assertThat(feed.writeOn(Feed.POOLS.get(1)).join()).isEqualTo("feeds/0");
             assertThatThrownBy(feed.writeOn(firstPool)::join).hasCauseInstanceOf(StaleEpochException.class);
+
+            // This node stays master if the tasks do not finish for load balancing. The next attempt must wait.
+            MasterComponents components = context.getBean(MasterComponents.class);
+            Partition feeds = new Partition("feeds", 0);
+            assertThat(components
+                            .rebalance(feeds, () -> CompletableFuture.completedFuture(false))
+                            .join())
+                    .isFalse();
+            await().until(() -> Feed.POOLS.size() == 3 && feed.isRunning());
+            assertThat(components.isBusy(feeds)).isTrue();
             Feed.POOLS.forEach(ExecutorService::shutdown);
         });
     }

@@ -11,8 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.component.ComponentMonitor;
 import org.hatask.internal.component.ComponentStatus;
 import org.hatask.internal.component.ComponentStatus.ComponentState;
 import org.hatask.internal.component.MasterComponents;
@@ -307,6 +309,7 @@ class MasterOnlyTest {
         assertThat(n2.bean(Prices.class).quote()).isEqualTo("prices n1 true");
     }
 
+    @Proof
     @Test
     void aBeanWithTasksAndAScheduleMovesToTheNodeWithItsLabel(HaTestCluster cluster) {
         String[] version = {"prices=true", "news=true", "news.group=prices", "news.requires=eu"};
@@ -335,6 +338,17 @@ class MasterOnlyTest {
         awaitState(n2, "feed", ComponentState.RUNNING);
         assertThat(status(n1, "feed").problem()).contains("no line to the exchange");
         assertThat(LOG).containsOnlyOnce("tick n1");
+
+        AtomicLong nanos = new AtomicLong();
+        ClusterState state = n1.bean(ClusterState.class);
+        ComponentMonitor monitor =
+                new ComponentMonitor(n1.bean(MasterComponents.class), state, () -> {}, stuck -> {}, nanos::get);
+        await().until(() -> {
+            nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+            monitor.check();
+            return state.view().self().components().failedGroups().isEmpty();
+        });
+        assertThat(status(n1, "feed").problem()).isNull();
     }
 
     @Proof
@@ -381,6 +395,7 @@ class MasterOnlyTest {
         await().until(() -> availability.getLivenessState() == LivenessState.CORRECT);
     }
 
+    @Proof
     @Test
     void aBeanOfOnlyTheNewVersionTakesItsGroupAlongOrIsReported(HaTestCluster cluster) {
         // The weight keeps load balancing from moving the group.
@@ -392,6 +407,19 @@ class MasterOnlyTest {
 
         HaTestNode n3 = cluster.add("n3", "prices=true", "prices.group=");
         assertThat(status(n3, "prices").problem()).contains("runs nowhere", "n1");
+    }
+
+    @Proof
+    @Test
+    void aGroupFollowsTheMasterThatAnOperatorChooses(HaTestCluster cluster) {
+        cluster.add("n1", "news=true", "ha.topology=primary-backup");
+        cluster.add("n2", "news=true", "ha.topology=primary-backup");
+        awaitLog("start news n1");
+
+        cluster.promote("n2");
+
+        awaitLog("start news n2");
+        assertThat(LOG).containsSubsequence("stop news n1", "start news n2");
     }
 
     @Proof
