@@ -352,6 +352,8 @@ public final class ControlledClaim<E extends Exception> {
                 } else if (!visit.isLoaded) {
                     return true;
                 }
+                // The predecessor may have been taken in this pass.
+                visit.locked.removeIf(each -> heldIds.contains(each.predecessor()));
                 boolean wasServed = !visit.lane.equals(visit.stored);
                 if (available(visit) > 0 && !visit.locked.isEmpty()) {
                     take(visit);

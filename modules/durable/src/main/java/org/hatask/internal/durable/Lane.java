@@ -49,7 +49,7 @@ public record Lane(Id id, long turn, long dueAt, long limits) {
 
     /** Returns whether the task belongs to the lane of a key. */
     public static boolean contains(TaskRecord task) {
-        return hasKey(task.flow()) && (task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT);
+        return hasKey(task.flow()) && Transitions.isWaiting(task);
     }
 
     /**

@@ -23,6 +23,8 @@ final class MemoryLanes {
 
     private record Entry(TaskRecord task, long position) {}
 
+    private record Place(String key, long position) {}
+
     private record KeyOfTask(String key, String task) {}
 
     /** Keeps sorted sets by a key, without empty sets. */
@@ -53,7 +55,7 @@ final class MemoryLanes {
     private static final Comparator<Lane> BY_TURN =
             Comparator.comparingLong(Lane::turn).thenComparing(lane -> lane.id().key());
 
-    private final Map<String, Long> positions = new HashMap<>();
+    private final Map<String, Place> places = new HashMap<>();
     private long lastPosition;
 
     private final Groups<TaskQueue, Entry> tasksByQueue = new Groups<>(BY_DUE_TIME);
@@ -68,10 +70,13 @@ final class MemoryLanes {
     private final Map<String, LaneStorage.LastStart> lastStarts = new HashMap<>();
 
     void add(TaskRecord task, Instant now) {
-        positions.computeIfAbsent(task.id(), id -> ++lastPosition);
+        String key = Lane.keyOf(task.flow());
+        places.compute(
+                task.id(),
+                (id, place) -> place != null && place.key.equals(key) ? place : new Place(key, ++lastPosition));
         update(task, true);
         if (Lane.isWokenBy(task)) {
-            wake(Lane.keyOf(task.flow()), now);
+            wake(key, now);
         }
         if (Lane.contains(task)) {
             Lane.Id id = Lane.Id.of(task);
@@ -79,7 +84,7 @@ final class MemoryLanes {
         }
     }
 
-    /** Removes a record that is about to be replaced. The task keeps its position. */
+    /** Removes a record that is about to be replaced. The task keeps its position, unless its key changes. */
     void remove(TaskRecord task, Instant now) {
         update(task, false);
         if (Lane.contains(task)) {
@@ -94,13 +99,14 @@ final class MemoryLanes {
 
     /** Deletes the positions of pruned tasks, and the starts that no longer matter. */
     void prune(List<TaskRecord> pruned, Instant now) {
-        pruned.forEach(task -> positions.remove(task.id()));
+        pruned.forEach(task -> places.remove(task.id()));
         lastStarts.values().removeIf(start -> start.keepUntil() < Lane.turnAt(now.toEpochMilli()));
     }
 
     private void update(TaskRecord task, boolean add) {
-        Entry entry = new Entry(task, Objects.requireNonNull(positions.get(task.id())));
-        if (task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT) {
+        Entry entry =
+                new Entry(task, Objects.requireNonNull(places.get(task.id())).position());
+        if (Transitions.isWaiting(task)) {
             tasksByQueue.update(TaskQueue.of(task), entry, add);
         }
         if (Lane.contains(task)) {

@@ -87,6 +87,9 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
     /** Runs a statement for each item, in one batch. Returns the numbers of changed rows, which are negative if unknown. */
     public <T> int[] batch(String template, Collection<T> items, Function<T, Map<String, ?>> parameters)
             throws SQLException {
+        if (items.isEmpty()) {
+            return new int[0];
+        }
         SqlParameterSource[] sources =
                 items.stream().map(parameters).map(SqlSession::source).toArray(SqlParameterSource[]::new);
         return execute(template, true, sql -> JDBC.batchUpdate(sql, sources));

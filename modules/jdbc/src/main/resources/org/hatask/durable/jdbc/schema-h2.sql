@@ -25,6 +25,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task_key         CLOB,
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
+    place            BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -36,6 +37,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     update_key       VARCHAR,
     worker           VARCHAR,
     node_id          VARCHAR,
+    lane             VARCHAR,
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
         THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END),
@@ -56,6 +60,8 @@ CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_h
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, lane, due_at, place);
+CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place);
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
@@ -85,6 +91,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task_key         CLOB,
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
+    place            BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
     progress         CLOB,
@@ -97,10 +104,12 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END),
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since);
+CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place);
 CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 
@@ -136,6 +145,45 @@ CREATE TABLE IF NOT EXISTS ha_task_override (
     rate_count       INTEGER,
     rate_period      BIGINT,
     PRIMARY KEY (cluster, limit_name)
+);
+
+-- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
+CREATE TABLE IF NOT EXISTS ha_task_lane (
+    cluster          VARCHAR NOT NULL,
+    key_hash         VARCHAR NOT NULL,
+    queue            VARCHAR NOT NULL,
+    turn             BIGINT NOT NULL,
+    due_at           BIGINT NOT NULL,
+    limits           BIGINT NOT NULL,
+    PRIMARY KEY (cluster, key_hash, queue)
+);
+CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, queue, turn);
+CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, queue, limits);
+
+-- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
+CREATE TABLE IF NOT EXISTS ha_task_signal (
+    cluster          VARCHAR NOT NULL,
+    id               BIGINT GENERATED ALWAYS AS IDENTITY,
+    lane             VARCHAR NOT NULL,
+    due_at           BIGINT,
+    PRIMARY KEY (id)
+);
+CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
+
+-- The last start under each rate limit, in microseconds since 1970.
+CREATE TABLE IF NOT EXISTS ha_task_rate (
+    cluster          VARCHAR NOT NULL,
+    rate             VARCHAR NOT NULL,
+    last_start       BIGINT NOT NULL,
+    keep_until       BIGINT NOT NULL,
+    PRIMARY KEY (cluster, rate)
+);
+CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_until);
+
+-- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
+CREATE TABLE IF NOT EXISTS ha_task_lock (
+    cluster          VARCHAR NOT NULL,
+    PRIMARY KEY (cluster)
 );
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

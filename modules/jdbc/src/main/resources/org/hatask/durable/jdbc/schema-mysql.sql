@@ -27,6 +27,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task_key         LONGTEXT,
     ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
+    place            BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -38,6 +39,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
+    lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin,
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
         THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
@@ -55,6 +59,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_expires (cluster, outdated_at),
     INDEX ha_task_held (cluster, worker),
     INDEX ha_task_ended (cluster, ended_at),
+    INDEX ha_task_in_lane (cluster, lane, due_at, place),
+    INDEX ha_task_order (cluster, key_hash, task, open_place),
     INDEX ha_task_failed (cluster, failed_task, failed_at),
     INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
@@ -85,6 +91,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task_key         LONGTEXT,
     ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
+    place            BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
     progress         TEXT,
@@ -97,9 +104,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_history_ended (cluster, retained_since),
+    INDEX ha_task_history_order (cluster, key_hash, task, open_place),
     INDEX ha_task_history_failed (cluster, failed_task, failed_at),
     INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
@@ -138,6 +147,45 @@ CREATE TABLE IF NOT EXISTS ha_task_override (
     rate_period      BIGINT,
     PRIMARY KEY (cluster, limit_name)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
+-- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
+CREATE TABLE IF NOT EXISTS ha_task_lane (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    queue            VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    turn             BIGINT NOT NULL,
+    due_at           BIGINT NOT NULL,
+    limits           BIGINT NOT NULL,
+    INDEX ha_task_lane_turn (cluster, queue, turn),
+    INDEX ha_task_lane_limits (cluster, queue, limits),
+    PRIMARY KEY (cluster, key_hash, queue)
+) ENGINE = InnoDB;
+
+-- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
+CREATE TABLE IF NOT EXISTS ha_task_signal (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id               BIGINT NOT NULL AUTO_INCREMENT,
+    lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    due_at           BIGINT,
+    INDEX ha_task_signal_lane (cluster, lane),
+    PRIMARY KEY (id)
+) ENGINE = InnoDB;
+
+-- The last start under each rate limit, in microseconds since 1970.
+CREATE TABLE IF NOT EXISTS ha_task_rate (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    rate             VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    last_start       BIGINT NOT NULL,
+    keep_until       BIGINT NOT NULL,
+    INDEX ha_task_rate_expiry (cluster, keep_until),
+    PRIMARY KEY (cluster, rate)
+) ENGINE = InnoDB;
+
+-- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
+CREATE TABLE IF NOT EXISTS ha_task_lock (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    PRIMARY KEY (cluster)
+) ENGINE = InnoDB;
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (

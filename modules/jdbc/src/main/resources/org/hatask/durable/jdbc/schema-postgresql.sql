@@ -27,6 +27,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task_key         TEXT,
     ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
+    place            BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -38,6 +39,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     update_key       TEXT,
     worker           TEXT COLLATE "C",
     node_id          TEXT,
+    lane             TEXT COLLATE "C",
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
         THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
@@ -57,6 +61,8 @@ CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_ha
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, lane, due_at, place) WHERE lane IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 -- The condition is always true and keeps the planner from choosing this index for a claim when statistics are stale.
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
@@ -87,6 +93,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task_key         TEXT,
     ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
+    place            BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
     progress         TEXT,
@@ -99,11 +106,13 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
 );
 -- The conditions keep the planner from choosing an index only because it starts with the cluster.
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since) WHERE retained_since IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
     WHERE state_group IS NOT NULL;
@@ -140,6 +149,45 @@ CREATE TABLE IF NOT EXISTS ha_task_override (
     rate_count       INTEGER,
     rate_period      BIGINT,
     PRIMARY KEY (cluster, limit_name)
+);
+
+-- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
+CREATE TABLE IF NOT EXISTS ha_task_lane (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    key_hash         TEXT COLLATE "C" NOT NULL,
+    queue            TEXT COLLATE "C" NOT NULL,
+    turn             BIGINT NOT NULL,
+    due_at           BIGINT NOT NULL,
+    limits           BIGINT NOT NULL,
+    PRIMARY KEY (cluster, key_hash, queue)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
+CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, queue, turn) WHERE turn >= 0;
+CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, queue, limits) WHERE limits > 0;
+
+-- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
+CREATE TABLE IF NOT EXISTS ha_task_signal (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    id               BIGINT GENERATED ALWAYS AS IDENTITY,
+    lane             TEXT COLLATE "C" NOT NULL,
+    due_at           BIGINT,
+    PRIMARY KEY (id)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
+CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
+
+-- The last start under each rate limit, in microseconds since 1970.
+CREATE TABLE IF NOT EXISTS ha_task_rate (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    rate             TEXT COLLATE "C" NOT NULL,
+    last_start       BIGINT NOT NULL,
+    keep_until       BIGINT NOT NULL,
+    PRIMARY KEY (cluster, rate)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
+CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_until) WHERE keep_until >= 0;
+
+-- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
+CREATE TABLE IF NOT EXISTS ha_task_lock (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    PRIMARY KEY (cluster)
 );
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

@@ -120,6 +120,10 @@ final class ApplicationTransaction {
             return lockedTasks.computeIfAbsent(holder, any -> new HashSet<>());
         }
 
+        boolean isSameAs(Joinable other) {
+            return holder == other.holder;
+        }
+
         /**
          * Runs the work in the transaction. {@code task} is the task name for error messages. After a failure the
          * transaction cannot commit, even if the exception is caught.

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Object> value) {
 
+    /** The column of the {@linkplain LaneSignals position}. A record has no position, so {@link TaskInsertion} supplies the value. */
+    static final String POSITION = "place";
+
     /**
      * The columns that only a submission writes. Here and in the updated columns, the id of the encryption key is null,
      * because {@link EncryptedColumns#write} supplies it.
@@ -39,6 +42,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("key_hash", task -> KeyHash.of(task.flow())),
             text(KeyText.COLUMN, task -> KeyText.write(task.flow().key())),
             new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
+            number(POSITION, task -> null),
             text("predecessor", task -> task.flow().predecessor()),
             text("arguments", TaskRecord::arguments),
             text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
@@ -70,6 +74,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                     "recurrence",
                     task -> task.recurrence() == null ? null : TaskJson.writeRecurrence(Recurrence.of(task))),
             text(EncryptedColumns.UPDATE_KEY, task -> null),
+            text("lane", LaneTables::laneColumn),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
             text("node_id", task -> task.lease() == null ? null : task.lease().nodeId()));
 
@@ -78,7 +83,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
-            .filter(column -> !List.of("worker", "node_id").contains(column.name))
+            .filter(column -> !List.of("lane", "worker", "node_id").contains(column.name))
             .toList();
 
     /** The type of a column's parameter. */

@@ -181,7 +181,7 @@ final class JdbcClaim {
                 """.formatted(signature, leftToOthersMillis);
     }
 
-    private long leftToOthersMillis(ClaimRequest.Claimable task) {
+    static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
         return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
     }
 
@@ -200,7 +200,10 @@ final class JdbcClaim {
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
         Map<String, Object> parameters = new HashMap<>(DueQueues.arrays(request));
         parameters.putAll(Map.of(
-                "leftToOthers", tasks.stream().map(this::leftToOthersMillis).toArray(Long[]::new),
+                "leftToOthers",
+                        tasks.stream()
+                                .map(task -> leftToOthersMillis(request, task))
+                                .toArray(Long[]::new),
                 "firstAttempts",
                         tasks.stream()
                                 .map(task -> TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))
@@ -281,7 +284,8 @@ final class JdbcClaim {
             parameters.put("last" + i, from.get(i).lastAt());
             parameters.put(
                     "leftToOthers" + i,
-                    leftToOthersMillis(Objects.requireNonNull(request.tasks().get(queue.task()))));
+                    leftToOthersMillis(
+                            request, Objects.requireNonNull(request.tasks().get(queue.task()))));
         }
         return session.query(
                 SqlSession.repeat(

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.ClaimDispatcher;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.durable.TaskQueue;
@@ -122,6 +123,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private final CorruptRowQuarantine quarantine;
     private final EncryptionKeyScan keyScan;
     private final OverrideTable overrides;
+    private final JdbcFlowControl flowControl;
+    private final ClaimDispatcher claims;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
     /** Creates a store in the database of the data source. Submissions join the transactions on this data source. */
@@ -158,6 +161,11 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         updates = new TaskUpdates(connections, history, quarantine);
         keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
         overrides = new OverrideTable(connections);
+        flowControl = new JdbcFlowControl(connections, quarantine);
+        claims = new ClaimDispatcher(
+                request -> connections.runAutoCommit(session -> DueQueues.find(session, request)),
+                this::claimPlain,
+                flowControl::claim);
         queries = new TaskQueries(connections, quarantine);
     }
 
@@ -221,8 +229,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
             // insertion can also search on another connection.
-            return joinable.write(
+            List<TaskRecord> stored = joinable.write(
                     tasks.get(0).task(), new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
+            CommitOrder.register(joinable, tasks);
+            return stored;
         }
         // A task with a key may wait for another transaction, and would block its whole commit group.
         if (tasks.size() == 1 && tasks.get(0).key() == null && connections.database() == Database.POSTGRESQL) {
@@ -238,7 +248,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         requireStorable(List.of(task));
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            return joinable.write(task.task(), new TaskReplacement(task, connections, joinable.lockedTasks())::write);
+            TaskRecord stored =
+                    joinable.write(task.task(), new TaskReplacement(task, connections, joinable.lockedTasks())::write);
+            CommitOrder.register(joinable, List.of(task));
+            return stored;
         }
         return withKeyPermit(
                 task, () -> connections.runInTransaction(new TaskReplacement(task, connections, null)::write));
@@ -391,9 +404,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public List<TaskRecord> claim(ClaimRequest request) {
-        if (request.tasks().isEmpty()) {
-            return List.of();
-        }
+        return request.tasks().isEmpty() ? List.of() : claims.claim(request);
+    }
+
+    private List<TaskRecord> claimPlain(ClaimRequest request) {
         return quarantine.filter(new JdbcClaim(connections, request, now()).run()).stream()
                 .sorted(TaskQueue.claimOrder(request))
                 .toList();
@@ -401,7 +415,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public boolean runMaintenance() {
-        return history.moveFinished();
+        boolean hasMore = history.moveFinished();
+        return flowControl.runMaintenance() || hasMore;
     }
 
     @Override

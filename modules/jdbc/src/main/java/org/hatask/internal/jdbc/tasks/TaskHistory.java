@@ -3,10 +3,12 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
@@ -76,6 +78,8 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String DELETE_KEY =
             "DELETE FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key AND id = :id";
 
+    private static final String POSITION = "SELECT place FROM {history} WHERE id = :id";
+
     private static final String DELETE_FOR_RETRY = """
             DELETE FROM {history}
             WHERE id = :id AND version = :version AND NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = {history}.id)
@@ -116,9 +120,21 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
      * Moves a changed task from the history back to the task table, if the history row still has the task's version.
      */
     boolean moveBack(TaskRecord changed) {
-        return connections.runInTransaction(session ->
-                session.update(DELETE_FOR_RETRY, Map.of("id", changed.id(), "version", changed.version())) > 0
-                        && session.update(TaskInsertion.INSERT, connections.values(Column.ALL, changed)) > 0);
+        return connections.runInTransaction(session -> {
+            Map<String, ?> row = Map.of("id", changed.id(), "version", changed.version());
+            // The task keeps its place in the order of its key.
+            Map<String, Long> positions = new HashMap<>();
+            if (Lane.hasKey(changed.flow())) {
+                session.query(POSITION, row, found -> found.getLong(1))
+                        .forEach(place -> positions.put(changed.id(), place));
+            }
+            if (session.update(DELETE_FOR_RETRY, row) == 0) {
+                return false;
+            }
+            TaskInsertion.insert(session, List.of(changed), positions, connections.encryptedColumns());
+            LaneSignals.write(session, List.of(changed));
+            return true;
+        });
     }
 
     /** Deletes tasks that finished before the time, and their idempotency keys. Returns the number of tasks. */

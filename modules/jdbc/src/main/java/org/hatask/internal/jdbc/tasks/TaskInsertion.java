@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
@@ -30,7 +32,7 @@ final class TaskInsertion {
             "INSERT INTO {tasks} (cluster, " + Column.join(Column.ALL, Column::name) + ")";
 
     /** Expects the parameters from {@link Column#values}. */
-    static final String INSERT =
+    private static final String INSERT =
             INSERT_INTO + " VALUES ({cluster}, " + Column.join(Column.ALL, column -> ":" + column.name()) + ")";
 
     /** Expects the parameters from {@link Column#arrays}. */
@@ -75,7 +77,9 @@ final class TaskInsertion {
     }
 
     boolean isOneStatement(Database database) {
-        return firstByKey.isEmpty() && tasks.size() <= (database == Database.POSTGRESQL ? SqlSession.MAX_LIST : 1);
+        return firstByKey.isEmpty()
+                && tasks.stream().noneMatch(task -> Lane.hasKey(task.flow()))
+                && tasks.size() <= (database == Database.POSTGRESQL ? SqlSession.MAX_LIST : 1);
     }
 
     /** Returns the stored task for each submitted task: the task itself, or the earlier task with its key. */
@@ -91,16 +95,34 @@ final class TaskInsertion {
                 newTasks.add(task);
             }
         }
-        if (newTasks.size() == 1) {
-            session.update(INSERT, Column.values(Column.ALL, newTasks.get(0), encryptedColumns));
+        insert(session, newTasks, LaneSignals.writeWithPositions(session, newTasks), encryptedColumns);
+        return stored;
+    }
+
+    /** Inserts the rows of tasks. {@code positions} holds the {@linkplain LaneSignals positions} of the tasks that have one, by id. */
+    static void insert(
+            SqlSession session, List<TaskRecord> tasks, Map<String, Long> positions, EncryptedColumns encrypted)
+            throws SQLException {
+        Function<TaskRecord, Map<String, ?>> values = task -> {
+            Map<String, Object> row = Column.values(Column.ALL, task, encrypted);
+            row.put(Column.POSITION, SqlSession.nullable(positions.get(task.id()), Types.BIGINT));
+            return row;
+        };
+        if (tasks.size() == 1) {
+            session.update(INSERT, values.apply(tasks.get(0)));
         } else if (session.database() == Database.POSTGRESQL) {
-            for (List<TaskRecord> batch : SqlSession.partition(newTasks)) {
-                session.update(INSERT_ALL_IN_POSTGRESQL, Column.arrays(Column.ALL, batch, encryptedColumns));
+            for (List<TaskRecord> batch : SqlSession.partition(tasks)) {
+                Map<String, Object> arrays = Column.arrays(Column.ALL, batch, encrypted);
+                if (!positions.isEmpty()) {
+                    arrays.put(
+                            Column.POSITION,
+                            batch.stream().map(task -> positions.get(task.id())).toArray(Long[]::new));
+                }
+                session.update(INSERT_ALL_IN_POSTGRESQL, arrays);
             }
         } else {
-            session.batch(INSERT, newTasks, task -> Column.values(Column.ALL, task, encryptedColumns));
+            session.batch(INSERT, tasks, values);
         }
-        return stored;
     }
 
     /** Inserts the missing keys, and returns the task that owns each key. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
@@ -39,8 +40,14 @@ record TaskReplacement(
     private static final String LOCK_OWNER = SELECT_OWNER + " FOR UPDATE";
     private static final String SHARE_OWNER_IN_MYSQL = SELECT_OWNER + " LOCK IN SHARE MODE";
 
-    private static final String OVERWRITE = TaskUpdates.update(
-            Column.ALL.stream().filter(column -> !column.name().equals("id")).toList());
+    private static final String OVERWRITE = overwriteExcept(Set.of("id"));
+    private static final String OVERWRITE_IN_PLACE = overwriteExcept(Set.of("id", Column.POSITION));
+
+    private static String overwriteExcept(Set<String> kept) {
+        return TaskUpdates.update(Column.ALL.stream()
+                .filter(column -> !kept.contains(column.name()))
+                .toList());
+    }
 
     /** Returns the record that owns the key afterwards. */
     TaskRecord write(SqlSession session) throws SQLException {
@@ -51,17 +58,17 @@ record TaskReplacement(
                     .insertIfAbsent(session.connection(), () -> session.update(TaskInsertion.INSERT_KEY, keyRow));
             List<String> ids = session.query(LOCK_KEY, keyRow, row -> row.getString("id"));
             if (ids.contains(task.id())) {
-                return write(session, TaskInsertion.INSERT, task);
+                return insert(session, task);
             }
             Optional<TaskRecord> owner = ids.isEmpty() ? Optional.empty() : owner(session, ids.get(0));
             // Encryption does not protect the table of idempotency keys, so a forged row may point to another task.
             if (owner.flatMap(IdempotencyKey::of).equals(Optional.of(key))) {
                 TaskRecord next = Transitions.replaceWaiting(owner.orElseThrow(), task);
                 if (!next.id().equals(task.id())) {
-                    return write(session, OVERWRITE, next);
+                    return overwrite(session, owner.orElseThrow(), next);
                 }
                 session.update(CHANGE_OWNER, keyRow);
-                return write(session, TaskInsertion.INSERT, next);
+                return insert(session, next);
             }
             if (attempt == TaskInsertion.MAX_ATTEMPTS) {
                 throw TaskInsertion.unreadableOwner(ids, session);
@@ -69,8 +76,26 @@ record TaskReplacement(
         }
     }
 
-    private TaskRecord write(SqlSession session, String sql, TaskRecord next) throws SQLException {
-        session.update(sql, connections.values(Column.ALL, next));
+    private TaskRecord insert(SqlSession session, TaskRecord next) throws SQLException {
+        List<TaskRecord> tasks = List.of(next);
+        TaskInsertion.insert(
+                session, tasks, LaneSignals.writeWithPositions(session, tasks), connections.encryptedColumns());
+        return next.withVersion(next.version() + 1);
+    }
+
+    /** The task keeps its position in the order of its key. With another key, it becomes the last task of that key. */
+    private TaskRecord overwrite(SqlSession session, TaskRecord owner, TaskRecord next) throws SQLException {
+        Map<String, Object> values = connections.values(Column.ALL, next);
+        if (Lane.keyOf(owner.flow()).equals(Lane.keyOf(next.flow()))) {
+            LaneSignals.write(session, List.of(next));
+            session.update(OVERWRITE_IN_PLACE, values);
+        } else {
+            LaneSignals.write(session, List.of(owner));
+            LaneSignals.writeWithPositions(session, List.of(next))
+                    .values()
+                    .forEach(place -> values.put(Column.POSITION, place));
+            session.update(OVERWRITE, values);
+        }
         return next.withVersion(next.version() + 1);
     }
 

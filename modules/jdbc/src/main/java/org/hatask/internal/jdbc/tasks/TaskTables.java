@@ -28,11 +28,15 @@ final class TaskTables {
 
     /** Queries that fail unless the tables have the expected columns. */
     static final List<String> PROBES = List.of(
-            "SELECT {columns}, worker, node_id, ready_at, ready_level, outdated_at, signature_hash, state_group, failed_task FROM {tasks} WHERE 1 = 0",
-            "SELECT {columns}, state_group, failed_task, retained_since FROM {history} WHERE 1 = 0",
+            "SELECT {columns}, worker, node_id, lane, open_place, ready_at, ready_level, outdated_at, signature_hash, state_group, failed_task FROM {tasks} WHERE 1 = 0",
+            "SELECT {columns}, state_group, failed_task, retained_since, open_place FROM {history} WHERE 1 = 0",
             "SELECT cluster, task, idempotency_key, id FROM {keys} WHERE 1 = 0",
             "SELECT cluster, worker, lease_end FROM {workers} WHERE 1 = 0",
             "SELECT cluster, task FROM {paused} WHERE 1 = 0",
+            "SELECT cluster, key_hash, queue, turn, due_at, limits FROM {lanes} WHERE 1 = 0",
+            "SELECT cluster, id, lane, due_at FROM {signals} WHERE 1 = 0",
+            "SELECT cluster, rate, last_start, keep_until FROM {rates} WHERE 1 = 0",
+            "SELECT cluster FROM {lock} WHERE 1 = 0",
             "SELECT cluster, limit_name, concurrency, rate_count, rate_period FROM {overrides} WHERE 1 = 0");
 
     private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
@@ -61,6 +65,10 @@ final class TaskTables {
                         Map.entry("keys", table + "_key"),
                         Map.entry("workers", table + "_worker"),
                         Map.entry("paused", table + "_paused"),
+                        Map.entry("lanes", table + "_lane"),
+                        Map.entry("signals", table + "_signal"),
+                        Map.entry("rates", table + "_rate"),
+                        Map.entry("lock", table + "_lock"),
                         Map.entry("overrides", table + "_override"),
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.

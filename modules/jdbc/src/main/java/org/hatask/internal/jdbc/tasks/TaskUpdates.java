@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
@@ -107,10 +109,25 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             Set<String> written = updateInPostgreSql(sorted);
             return sorted.stream().map(task -> written.contains(task.id())).toList();
         } else if (sorted.size() == 1) {
-            return connections.runReadCommitted(session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
+            return write(sorted, true, session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
         }
-        return connections.runInTransaction(session ->
-                session.database() == Database.MYSQL ? lockAndUpdate(session, sorted) : updateBatch(session, sorted));
+        return write(
+                sorted,
+                false,
+                session -> session.database() == Database.MYSQL
+                        ? lockAndUpdate(session, sorted)
+                        : updateBatch(session, sorted));
+    }
+
+    /** Runs the statements that write the tasks, and inserts the {@linkplain LaneSignals signals} of the tasks in the same transaction. */
+    private <T> T write(List<TaskRecord> tasks, boolean isOneStatement, SqlCallback<SqlSession, T> statements) {
+        if (isOneStatement && tasks.stream().noneMatch(Lane::isWokenBy)) {
+            return connections.runReadCommitted(statements);
+        }
+        return connections.runInTransaction(session -> {
+            LaneSignals.write(session, tasks);
+            return statements.run(session);
+        });
     }
 
     private List<Boolean> updateBatch(SqlSession session, List<TaskRecord> sorted) throws SQLException {
@@ -171,9 +188,8 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             written.addAll(executeWithArrays(session, FINISH_ALL_IN_POSTGRESQL, finished));
             return written;
         };
-        return finished.isEmpty() || open.isEmpty()
-                ? connections.runReadCommitted(bothStatements)
-                : connections.runInTransaction(bothStatements);
+        List<TaskRecord> all = Stream.concat(open.stream(), finished.stream()).toList();
+        return write(all, finished.isEmpty() || open.isEmpty(), bothStatements);
     }
 
     private List<String> executeWithArrays(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.assertj.core.api.SoftAssertions;
@@ -27,11 +28,17 @@ import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.Rate;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskCounts;
+import org.hatask.spi.TaskFlow;
+import org.hatask.spi.TaskLimit;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
+import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -163,6 +170,91 @@ abstract class BoundedWorkConformanceTest {
         softly.assertAll();
     }
 
+    @ParameterizedTest
+    @EnumSource
+    @Proof
+    void noClaimReadsBlockedTasksOrSleepingKeys(Statistics statistics) {
+        createTables();
+        int many = Math.max(BACKLOG, 100_000);
+        if (statistics == Statistics.WHILE_EMPTY) {
+            analyze();
+        }
+        measure("preparation", 1000, store -> {
+            store.register("w.1", Duration.ofHours(1));
+            store.submit(List.of(ordered(store, "halted"), ordered(store, "halted")));
+            store.replace(List.of(Transitions.park(claimOrdered(store).get(0), store.now(), "unreadable")));
+            assertThat(claimOrdered(store)).isEmpty();
+        });
+        if (statistics == Statistics.WHILE_SMALL) {
+            analyze();
+        }
+        Map<String, Object> halted = jdbc.queryForMap("SELECT * FROM ha_task_lane");
+        String queue = "'" + halted.get("queue") + "'";
+        insertKeyed("blocked", many, "'" + halted.get("key_hash") + "'", queue);
+        String hash = "MD5(CONCAT('k', n))";
+        insertKeyed("sleeping", many, hash, queue);
+        insert(
+                "ha_task_history",
+                "failed",
+                many,
+                "FAILED",
+                Map.of("key_hash", hash, "place", "0", "ended_at", "0", "failed_at", "n"));
+        jdbc.execute("INSERT INTO ha_task_lane SELECT 'shop', %s, %s, %s, n, %s FROM %s"
+                .formatted(hash, queue, halted.get("turn"), halted.get("limits"), numbers(many)));
+        jdbc.execute("INSERT INTO ha_task_rate SELECT 'shop', %s, 0, %d FROM %s"
+                .formatted(hash, TOMORROW * 1000, numbers(many)));
+        if (statistics == Statistics.CURRENT) {
+            analyze();
+        }
+
+        measure("claim of nothing", 100, store -> assertThat(claimOrdered(store))
+                .isEmpty());
+        measure("claim of a new key", 200, store -> {
+            store.submit(List.of(ordered(store, "new"), ordered(store, "halted")));
+            assertThat(claimOrdered(store)).hasSize(1);
+        });
+        measure("repair", 3000, TaskStore::runMaintenance);
+        measure("claim after the repair", 5000, store -> assertThat(claimOrdered(store))
+                .isEmpty());
+        jdbc.execute("INSERT INTO ha_task_signal (cluster, lane, due_at) SELECT 'shop', '%s%s', n FROM %s"
+                .formatted(halted.get("queue"), halted.get("key_hash"), numbers(many)));
+        measure("claim behind signals", 3000, store -> {
+            store.submit(List.of(ordered(store, "newer")));
+            assertThat(claimOrdered(store)).hasSize(1);
+        });
+        softly.assertAll();
+    }
+
+    private void insertKeyed(String prefix, int count, String keyHash, String queue) {
+        insert(
+                "ha_task",
+                prefix,
+                count,
+                "PENDING",
+                Map.of("key_hash", keyHash, "lane", "CONCAT(" + keyHash + ", " + queue + ")", "place", "n + 10000000"));
+    }
+
+    private static TaskRecord ordered(TaskStore store, String key) {
+        return TaskRecord.submitted(
+                        UUID.randomUUID().toString(),
+                        "mail",
+                        SIGNATURE,
+                        "[]",
+                        store.now(),
+                        "n1",
+                        null,
+                        Duration.ZERO,
+                        null,
+                        1)
+                .withFlow(new TaskFlow(key, 0, true, null));
+    }
+
+    private static List<TaskRecord> claimOrdered(TaskStore store) {
+        TaskLimit limit = new TaskLimit("mail", Set.of("mail"), 0, new Rate(1000, Duration.ofSeconds(1)), true, true);
+        return store.claim(
+                new ClaimRequest(new Lease("w.1", "n1"), ALL, Duration.ZERO, 10, false, List.of(limit), null));
+    }
+
     private void measureClaims() {
         measure("claim beside backlogs", 200, store -> assertThat(store.claim(request("w.1", ALL, 10)))
                 .hasSize(10));
@@ -221,14 +313,15 @@ abstract class BoundedWorkConformanceTest {
     }
 
     private void createTables() {
-        List.of("", "_history", "_key", "_worker", "_paused")
+        List.of("", "_history", "_key", "_worker", "_paused", "_lane", "_signal", "_rate", "_lock")
                 .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
         byte[] script = JdbcTaskStoreConformanceTest.settings()
                 .schema()
                 .script(database)
                 .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
-        List.of("ha_task", "ha_task_history").forEach(this::disableAutomaticStatistics);
+        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate")
+                .forEach(this::disableAutomaticStatistics);
     }
 
     /** Inserts tasks named "mail" that have been due since 1970, unless the given SQL expressions say otherwise. */

@@ -67,7 +67,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         store = open(Mode.ON, KEY);
-        Stream.of("", "_history", "_key", "_worker", "_paused", "_override")
+        Stream.of("", "_history", "_key", "_worker", "_paused", "_override", "_lane", "_signal", "_rate", "_lock")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         return store;
     }

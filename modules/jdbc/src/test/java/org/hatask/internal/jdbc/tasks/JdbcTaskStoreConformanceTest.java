@@ -71,12 +71,16 @@ import org.springframework.transaction.support.TransactionTemplate;
 abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
     private static final int MAX_PAYLOAD = 1024 * 1024;
-    private static final List<String> TABLES = List.of(
+    static final List<String> TABLES = List.of(
             "ha_task",
             "ha_task_history",
             "ha_task_key",
             "ha_task_worker",
             "ha_task_paused",
+            "ha_task_lane",
+            "ha_task_signal",
+            "ha_task_rate",
+            "ha_task_lock",
             "ha_task_override",
             "ha_task_schema",
             "application");
@@ -1135,6 +1139,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 "ha_task_key",
                 "ha_task_worker",
                 "ha_task_paused",
+                "ha_task_lane",
+                "ha_task_signal",
+                "ha_task_rate",
+                "ha_task_lock",
                 "ha_task_override"
             })
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {

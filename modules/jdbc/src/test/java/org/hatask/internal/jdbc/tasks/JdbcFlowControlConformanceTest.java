@@ -1,0 +1,262 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionSource;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.ClaimRequest;
+import org.hatask.spi.Lease;
+import org.hatask.spi.Rate;
+import org.hatask.spi.TaskFlow;
+import org.hatask.spi.TaskLimit;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.test.FlowControlConformanceTest;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Tests flow control with the application's transactions, the lock, and rows that were changed by hand. */
+abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest {
+
+    private static final String SIGNATURE = "()void";
+    private static final TaskLimit ORDERED = new TaskLimit("mail", Set.of("mail"), 0, null, false, true);
+
+    private final Database database;
+    private final HikariDataSource pool;
+    private final JdbcTemplate jdbc;
+    private final TransactionTemplate transaction;
+    private final JdbcTaskStore store;
+
+    JdbcFlowControlConformanceTest(Database database, DataSource dataSource) {
+        this.database = database;
+        pool = JdbcTaskStoreConformanceTest.newPool(dataSource);
+        jdbc = new JdbcTemplate(pool);
+        transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
+        store = new JdbcTaskStore(pool, settings());
+    }
+
+    @Override
+    protected TaskStore newStore() {
+        byte[] script = settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
+        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(pool);
+        // Faster than dropping the tables.
+        JdbcTaskStoreConformanceTest.TABLES.stream()
+                .filter(table -> table.startsWith("ha_task") && !table.endsWith("_schema"))
+                .forEach(table -> jdbc.execute("DELETE FROM " + table));
+        return store;
+    }
+
+    @Override
+    protected TaskStore sameStore() {
+        return new JdbcTaskStore(pool, settings());
+    }
+
+    @AfterEach
+    void closePool() {
+        store.close();
+        pool.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"})
+    void overlappingTransactionsDoNotWaitAndTheirTasksStartInTheOrderOfTheCommits(Isolation isolation) {
+        transaction.setIsolationLevel(isolation.value());
+        String early = submit("mail", "a");
+        if (database == Database.POSTGRESQL) {
+            jdbc.execute("ANALYZE ha_task"); // The planner now prefers to scan the table.
+        }
+        List<String> expected = new ArrayList<>();
+
+        transaction.executeWithoutResult(status -> {
+            List<String> own = new ArrayList<>(List.of(submit("mail", "a")));
+            expected.add(onOtherThread(() -> transaction.execute(other -> submit("mail", "a"))));
+            assertThat(onOtherThread(() -> runNext(ORDERED))).containsExactly(early);
+            onOtherThread(store::runMaintenance);
+            own.add(submit("mail", "a"));
+            expected.addAll(own);
+        });
+
+        expected.forEach(id -> assertThat(runNext()).containsExactly(id));
+    }
+
+    @Test
+    void savepointsAndSubmissionsDuringTheCommitKeepTheOrder() {
+        TransactionTemplate nested = new TransactionTemplate(new DataSourceTransactionManager(pool));
+        nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+        List<String> expected = new ArrayList<>();
+
+        transaction.executeWithoutResult(status -> {
+            nested.executeWithoutResult(inner -> {
+                submit("mail", "a");
+                inner.setRollbackOnly();
+            });
+            expected.add(submit("mail", "a"));
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    expected.add(submit("mail", "a"));
+                }
+            });
+        });
+
+        assertThat(expected).hasSize(2).allSatisfy(id -> assertThat(runNext()).containsExactly(id));
+        assertThat(runNext()).isEmpty();
+    }
+
+    @Test
+    void aLockedRowDelaysOnlyItsOwnTask() {
+        TaskLimit single = new TaskLimit("mail", Set.of("mail"), 1, null, false, false);
+        String locked = submit("mail", "a");
+        String free = submit("mail", "a");
+
+        transaction.executeWithoutResult(status -> {
+            jdbc.update("UPDATE ha_task SET submitted_by = 'n2' WHERE id = ?", locked);
+            assertThat(onOtherThread(() -> runNext(single))).containsExactly(free);
+            status.setRollbackOnly();
+        });
+
+        assertThat(runNext(single)).containsExactly(locked);
+    }
+
+    @Test
+    void aFrozenHolderOfTheLockDelaysOnlyControlledClaimsAndIsCutOff() throws Exception {
+        String limited = submit("mail", "a");
+        String plain = submit("plain", null);
+        CompletableFuture<Boolean> holding = new CompletableFuture<>();
+        CompletableFuture<Boolean> thawed = new CompletableFuture<>();
+        ConnectionPool own =
+                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.BorrowPolicy.RESERVED);
+        try (TaskStoreConnections connections = new TaskStoreConnections(own, settings())) {
+            Thread frozen = new Thread(() -> CompletableFuture.runAsync(
+                    () -> new FlowLock(connections).run((session, now) -> holding.complete(true) && thawed.join()),
+                    Runnable::run));
+            frozen.start();
+            try {
+                holding.get(60, TimeUnit.SECONDS);
+                List<String> started = new ArrayList<>(runNext());
+                assertThat(started).contains(plain);
+                if (database == Database.H2) { // H2 has no idle timeout.
+                    assertThat(started).doesNotContain(limited);
+                    thawed.complete(true);
+                }
+                await().atMost(Duration.ofSeconds(60)).until(() -> {
+                    started.addAll(runNext());
+                    return started.contains(limited);
+                });
+            } finally {
+                thawed.complete(true);
+                frozen.join();
+            }
+        }
+    }
+
+    @Test
+    void aCorruptRowHaltsItsKeyUntilItIsFixedOrDeleted() {
+        String first = submit("mail", "a");
+        String second = submit("mail", "a");
+        String third = submit("mail", "a");
+        String other = submit("mail", "b");
+        jdbc.update("UPDATE ha_task SET attempts = 'x' WHERE id IN (?, ?)", first, second);
+        assertThat(runNext()).containsExactly(other);
+        assertThat(runNext()).isEmpty();
+
+        jdbc.update("UPDATE ha_task SET attempts = '[]', state = 'PENDING' WHERE id = ?", first);
+        assertThat(runNext()).containsExactly(first);
+        assertThat(runNext()).isEmpty();
+
+        jdbc.update("DELETE FROM ha_task WHERE id = ?", second);
+        assertThat(runNext()).containsExactly(third);
+    }
+
+    @Test
+    void aTaskThatThisNodeCannotDecryptHaltsOnlyItsOrder() {
+        String sealed = submit("mail", "a");
+        String next = submit("mail", "a");
+        jdbc.update("UPDATE ha_task SET arguments_key = 'other' WHERE id = ?", sealed);
+
+        assertThat(runNext()).isEmpty();
+        assertThat(runNext(new TaskLimit("mail", Set.of("mail"), 1, null, false, false)))
+                .containsExactly(next);
+    }
+
+    @Test
+    void maintenanceRestoresLostLanesAndLeavesNoRowsBehind() {
+        TaskLimit rate = new TaskLimit("mail", Set.of("mail"), 0, new Rate(1, Duration.ofHours(1)), true, false);
+        String lost = submit("mail", "a");
+        jdbc.update("UPDATE ha_task_signal SET lane = 'corrupt'");
+        String cancelled = submit("mail", "b");
+        store.replace(List.of(Transitions.cancel(store.find(List.of(cancelled)).get(0), store.now())));
+
+        assertThat(store.runMaintenance()).isFalse();
+        assertThat(runNext(rate)).containsExactly(lost);
+
+        store.setClockOffset(Duration.ofHours(2));
+        store.runMaintenance();
+        for (String table : List.of("ha_task_lane", "ha_task_signal", "ha_task_rate")) {
+            assertThat(jdbc.queryForList("SELECT * FROM " + table)).as(table).isEmpty();
+        }
+    }
+
+    private String submit(String name, String key) {
+        TaskRecord task = TaskRecord.submitted(
+                UUID.randomUUID().toString(), name, SIGNATURE, "[]", store.now(), "n1", null, Duration.ZERO, null, 1);
+        return store.submit(List.of(task.withFlow(new TaskFlow(key, 0, key != null, null))))
+                .get(0)
+                .id();
+    }
+
+    private List<String> runNext() {
+        return runNext(ORDERED);
+    }
+
+    /** Claims tasks, lets them succeed, and returns their ids. */
+    private List<String> runNext(TaskLimit limit) {
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN);
+        List<TaskRecord> claimed = store.claim(new ClaimRequest(
+                new Lease("w.1", "n1"),
+                Map.of("mail", wanted, "plain", wanted),
+                Duration.ZERO,
+                10,
+                false,
+                List.of(limit),
+                null));
+        store.replace(claimed.stream()
+                .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                .toList());
+        return claimed.stream().map(TaskRecord::id).toList();
+    }
+
+    private static <T> T onOtherThread(Supplier<T> action) {
+        return CompletableFuture.supplyAsync(action, work -> new Thread(work).start())
+                .orTimeout(20, TimeUnit.SECONDS)
+                .join();
+    }
+}
