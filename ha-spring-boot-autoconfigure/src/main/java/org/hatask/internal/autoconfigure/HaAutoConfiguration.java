@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.MasterOnly;
@@ -397,9 +398,13 @@ public class HaAutoConfiguration {
             HaThreads threads,
             ClusterEvents events,
             NodeLifecycle node) {
+        Supplier<TaskStore> store = SingletonSupplier.of(() -> store(properties, beans));
         TaskManager manager = new TaskManager(
-                SingletonSupplier.of(() -> store(properties, beans)),
-                () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
+                store,
+                () -> {
+                    FlowControlCheck.check(registrar.registry(), store.get(), !properties.enabled());
+                    return workerSettings(properties.durable(), executor, registrar.registry(), beans);
+                },
                 new TaskManager.DurableDependencies(
                         cluster,
                         masterships,

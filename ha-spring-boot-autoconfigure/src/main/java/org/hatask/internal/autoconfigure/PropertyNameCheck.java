@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.event.ApplicationContextInitializedEvent;
@@ -13,6 +14,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.context.ApplicationListener;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
@@ -48,18 +50,29 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
     }
 
     /**
-     * Follows the name through the nested records of {@link HaProperties}. The check ends at a map or a plain value.
+     * Follows the name through the nested records of {@link HaProperties}. The check ends at a plain value, and at {@code ha.tasks}.
      */
     private static void check(ConfigurationPropertyName property) {
-        Class<?> type = HaProperties.class;
-        for (int i = 1; i < property.getNumberOfElements() && type.isRecord(); i++) {
+        check(property, 1, HaProperties.class);
+    }
+
+    /** Checks the elements of the name from this index on, which are settings of the given type. */
+    static void check(ConfigurationPropertyName property, int index, Class<?> root) {
+        Class<?> type = root;
+        for (int i = index; i < property.getNumberOfElements() && type.isRecord(); i++) {
             String element = property.getElement(i, Form.UNIFORM);
             List<Parameter> settings = List.of(type.getDeclaredConstructors()[0].getParameters());
-            type = settings.stream()
+            Parameter found = settings.stream()
                     .filter(setting -> name(setting).replace("-", "").equals(element))
                     .findFirst()
-                    .orElseThrow(() -> new UnknownSettingException(property, settings))
-                    .getType();
+                    .orElseThrow(() -> new UnknownSettingException(property, settings));
+            type = found.getType();
+            if (type == Map.class && !element.equals("tasks")) {
+                type = ResolvableType.forType(found.getParameterizedType())
+                        .getGeneric(1)
+                        .toClass();
+                i++; // Skips the key of the map.
+            }
         }
     }
 

@@ -17,6 +17,8 @@ import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
+import org.hatask.spi.Rate;
+import org.hatask.spi.TaskLimit;
 import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {
@@ -133,6 +135,27 @@ class RecordCodecTest {
             String json = plain.substring(0, plain.length() - 1) + ",\"tasks\":" + odd + "}";
             assertThat(RecordCodec.readNode(bytes(json))).as(odd).contains(node());
         }
+    }
+
+    @Test
+    void invalidLimitsInAMemberRecordAreSkipped() {
+        Node node = node().withLimits(List.of(
+                new TaskLimit("erp", Set.of("export"), 5, new Rate(100, Duration.ofMinutes(1)), true, false)));
+        String json = text(RecordCodec.write(node));
+        for (String odd : List.of(
+                "null",
+                "7",
+                "{}",
+                "{\"name\":\"a\",\"tasks\":[null]}",
+                "{\"name\":\"a\",\"tasks\":[],\"concurrency\":-1}",
+                "{\"name\":\"a\",\"tasks\":[],\"rate\":{\"count\":0}}")) {
+            String withOdd = json.replace("\"limits\":[", "\"limits\":[" + odd + ",");
+            assertThat(withOdd).isNotEqualTo(json);
+            assertThat(RecordCodec.readNode(bytes(withOdd))).as(odd).contains(node);
+        }
+        assertThat(RecordCodec.readNode(
+                        bytes(text(RecordCodec.write(node())).replace("\"limits\":[]", "\"limits\":3"))))
+                .contains(node());
     }
 
     private static Node node() {

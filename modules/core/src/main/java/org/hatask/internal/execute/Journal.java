@@ -14,6 +14,11 @@ public interface Journal {
         return Optional.empty();
     }
 
+    /** Returns whether the attempt keeps other tasks from starting, so that the attempt must last until its work has really ended. */
+    default boolean holdsLimit() {
+        return false;
+    }
+
     /** Implements {@link org.hatask.TaskContext#progress}. */
     void progress(String text);
 

@@ -181,7 +181,11 @@ final class MethodCaller {
             RunningAttempt runningAttempt, long startNanos, CompletableFuture<?> future, MethodResult returned) {
         // If the future had already succeeded when the method returned, a later stop must not replace its result.
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
-        runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
+        // Cancelling a plain future does not stop the work behind it, so the next task of a limit would overlap that
+        // work.
+        if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
+            runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
+        }
         future.whenComplete((value, error) -> {
             try {
                 StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopReasonAtFinish(error != null);

@@ -219,6 +219,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return journal == null ? ScheduledTimes.parse(attempt.taskId()) : journal.scheduledTime();
     }
 
+    /** See {@link Journal#holdsLimit}. */
+    boolean holdsLimit() {
+        return journal != null && journal.holdsLimit();
+    }
+
     boolean isForMaster() {
         return attempt.task().role() == Role.MASTER;
     }

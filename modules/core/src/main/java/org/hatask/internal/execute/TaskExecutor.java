@@ -524,11 +524,17 @@ public final class TaskExecutor implements AutoCloseable {
     public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
         List<RunningAttempt> durable =
                 runningAttempts.stream().filter(RunningAttempt::isDurable).toList();
-        boolean allWait = candidates.containsAll(durable)
-                && durable.stream()
-                        .map(RunningAttempt::thread)
-                        .allMatch(thread -> thread == null || DeadlockDetector.isJoining(thread));
+        boolean allWait = candidates.containsAll(durable) && durable.stream().allMatch(this::waitsForFuture);
         return allWait ? Set.copyOf(durable) : Set.of();
+    }
+
+    /** Returns whether the context belongs to an unfinished attempt that blocks on a future or has returned a future. */
+    public boolean waitsForFuture(TaskContext context) {
+        if (!(context instanceof RunningAttempt runningAttempt) || !runningAttempts.contains(runningAttempt)) {
+            return false;
+        }
+        Thread thread = runningAttempt.thread();
+        return thread == null || DeadlockDetector.isJoining(thread);
     }
 
     /** Returns the outcome of an attempt that was stopped before its method was called. */

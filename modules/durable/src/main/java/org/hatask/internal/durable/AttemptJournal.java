@@ -50,6 +50,11 @@ final class AttemptJournal implements Journal {
     }
 
     @Override
+    public boolean holdsLimit() {
+        return claimed.holdsLimit();
+    }
+
+    @Override
     public void progress(String text) {
         claimed.setProgress(text);
     }

@@ -74,7 +74,7 @@ final class AttemptRunner {
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
     private final Consumer<TaskRecord> onWritten;
-    private final Consumer<String> onCapacity;
+    private final Consumer<ClaimedTask> onCapacity;
     private final OutcomeRules rules;
     private final ChangeWriter startWriter;
     private final ChangeWriter changeWriter;
@@ -103,7 +103,7 @@ final class AttemptRunner {
     /**
      * @param replacementStep returns the step to store instead of calling the method, or null; see {@link Schedules#replacementStep}
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
-     * @param onCapacity receives a task name for which this node may have a free slot again, on any thread
+     * @param onCapacity receives a task when it frees its slot, and again when its claim has ended, on any thread
      */
     AttemptRunner(
             TaskStore store,
@@ -114,7 +114,7 @@ final class AttemptRunner {
             Duration pollInterval,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten,
-            Consumer<String> onCapacity) {
+            Consumer<ClaimedTask> onCapacity) {
         this.store = store;
         this.lease = lease;
         this.claimedTasks = claimedTasks;
@@ -264,9 +264,12 @@ final class AttemptRunner {
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
-        // A scheduled run is awaited without a limit. Otherwise the next run could overlap a run that ignores its
-        // interrupt.
-        if (record.recurrence() == null && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
+        // A scheduled run and a task that holds a limit are awaited until they end. Otherwise the next run or task
+        // could
+        // overlap a method that ignores its interrupt.
+        if (record.recurrence() == null
+                && !claimed.holdsLimit()
+                && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
             awaited.completeOnTimeout(
                     new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
                     timeout + TIMEOUT_GRACE.toNanos(),
@@ -327,7 +330,7 @@ final class AttemptRunner {
     private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         claimedTasks.finish(claimed);
         writeFinalChange(claimed, step, thrown);
-        onCapacity.accept(claimed.task().name());
+        onCapacity.accept(claimed);
     }
 
     /** Releases a FINISHING task that was never started, so that any node can claim the task. */
@@ -338,7 +341,8 @@ final class AttemptRunner {
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
         String progress = claimed.removeProgress();
-        UnaryOperator<TaskRecord> change = record -> step.apply(withProgress(record, progress));
+        UnaryOperator<TaskRecord> change =
+                record -> Schedules.afterClaim(claimed.task(), step.apply(withProgress(record, progress)));
         whenComplete(changeWriter.change(claimed, change), (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {
@@ -358,7 +362,7 @@ final class AttemptRunner {
      */
     private void remove(ClaimedTask claimed, @Nullable WriteResult result, @Nullable Throwable error) {
         claimedTasks.remove(claimed, result == WriteResult.WRITTEN);
-        onCapacity.accept(claimed.task().name());
+        onCapacity.accept(claimed);
         if (result == WriteResult.WRITTEN) {
             onWritten.accept(claimed.record());
         } else if (error != null) {
@@ -441,11 +445,22 @@ final class AttemptRunner {
         });
     }
 
-    /** Records the attempts that are still running as lost, and stops the writers. */
-    void close(Duration atMost) {
+    /**
+     * Records the attempts that are still running as lost, and stops the writers.
+     *
+     * @return false if a method that holds a limit is still running; its claim must then last until the lease expires
+     */
+    boolean close(Duration atMost) {
+        boolean allEnded = true;
         UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
-            if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
+            if (claimed.state() == ClaimedTask.ClaimState.RUNNING && claimed.holdsLimit()) {
+                allEnded = false;
+                log.warn(
+                        "Task {} ignores its interrupt during this node's shutdown. The task keeps its place in its limit"
+                                + " until ha.durable.lease has passed, so the process should end before then",
+                        claimed);
+            } else if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
                 log.warn(
                         "Task {} ignores its interrupt during this node's shutdown. The attempt is recorded as lost, "
                                 + "and the task's onNodeLoss setting decides whether the task runs again",
@@ -460,5 +475,6 @@ final class AttemptRunner {
         }
         startWriter.close();
         changeWriter.close(atMost);
+        return allEnded;
     }
 }

@@ -1,8 +1,10 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
+import java.util.List;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.TaskLimit;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,8 @@ final class ClaimedTask {
     private final String worker;
     private final TaskDefinition task;
     private final long claimedNanos;
+    private final int rank;
+    private final List<TaskLimit> limits;
     private volatile ClaimState state = ClaimState.WAITING;
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
@@ -56,8 +60,20 @@ final class ClaimedTask {
     private boolean writingProgress;
     private long nextProgressNanos;
 
-    /** @param worker the id of the {@link WorkerLease} under which this node has claimed the task */
-    ClaimedTask(String worker, TaskDefinition task, TaskRecord record, long claimedNanos) {
+    /**
+     * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
+     * @param rank among the tasks that wait for a slot, a higher rank starts first
+     * @param limits the limits of the task at the time of the claim
+     */
+    ClaimedTask(
+            String worker,
+            TaskDefinition task,
+            TaskRecord record,
+            long claimedNanos,
+            int rank,
+            List<TaskLimit> limits) {
+        this.rank = rank;
+        this.limits = limits;
         this.worker = worker;
         this.task = task;
         this.record = record;
@@ -71,6 +87,19 @@ final class ClaimedTask {
 
     TaskDefinition task() {
         return task;
+    }
+
+    int rank() {
+        return rank;
+    }
+
+    List<TaskLimit> limits() {
+        return limits;
+    }
+
+    /** Returns whether the claim keeps other tasks from starting, so that the claim must last until the work has really ended. */
+    boolean holdsLimit() {
+        return !limits.isEmpty() && limits.stream().anyMatch(ClusterLimits::countsRunningTasks);
     }
 
     Duration age(long nowNanos) {

@@ -74,24 +74,30 @@ final class ClaimedTasks {
         return !closed;
     }
 
-    /** Assigns a slot to the oldest waiting task for which one is free. Returns that task, or null. */
+    /** Assigns a slot to the waiting task of the highest rank for which one is free, oldest first. Returns that task, or null. */
     synchronized @Nullable ClaimedTask assignSlot() {
         if (finishingCapacity() <= 0) {
             return null;
         }
         Set<String> namesWithoutSlot = new HashSet<>();
+        ClaimedTask best = null;
         for (ClaimedTask claimed : tasks) {
             String name = claimed.task().name();
-            if (claimed.state() == ClaimState.WAITING && !namesWithoutSlot.contains(name)) {
+            if (claimed.state() == ClaimState.WAITING
+                    && (best == null || claimed.rank() > best.rank())
+                    && !namesWithoutSlot.contains(name)) {
                 if (startableCount(name) > 0) {
-                    claimed.moveTo(ClaimState.STARTING);
-                    slots.forceAcquire(name);
-                    return claimed;
+                    best = claimed;
+                } else {
+                    namesWithoutSlot.add(name);
                 }
-                namesWithoutSlot.add(name);
             }
         }
-        return null;
+        if (best != null) {
+            best.moveTo(ClaimState.STARTING);
+            slots.forceAcquire(best.task().name());
+        }
+        return best;
     }
 
     /**

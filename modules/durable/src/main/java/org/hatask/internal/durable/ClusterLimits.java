@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -162,6 +163,25 @@ public final class ClusterLimits {
     synchronized boolean hasMemberLimits() {
         declared();
         return mergedView != null;
+    }
+
+    /** Returns those of the limits that list one of the task's names. */
+    static List<TaskLimit> applyingTo(List<String> names, List<TaskLimit> limits) {
+        return limits.isEmpty()
+                ? limits
+                : limits.stream()
+                        .filter(limit -> !Collections.disjoint(limit.tasks(), names))
+                        .toList();
+    }
+
+    /** Returns whether a running task keeps other tasks of the limit from starting. This is not the case with only a rate. */
+    static boolean countsRunningTasks(TaskLimit limit) {
+        return limit.concurrency() > 0 || limit.ordered();
+    }
+
+    /** Returns whether a running task of this name can keep other tasks from starting. */
+    boolean countsRunningTasks(String task) {
+        return applyingTo(List.of(task), effective()).stream().anyMatch(ClusterLimits::countsRunningTasks);
     }
 
     /** Returns whether any member keeps the tasks of this name in order. */

@@ -66,23 +66,31 @@ final class DurableRuntime {
             manager.resolveEarlierRuns(task);
         };
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
+        Successors successors = new Successors(reservedStore, settings.pollInterval());
         worker = new TaskWorker(
                 reservedStore,
                 storeMonitor,
                 settings,
                 dependencies,
                 limits,
-                schedules::replacementStep,
+                task -> task.flow().predecessor() != null
+                        ? successors.replacementStep(task)
+                        : schedules.replacementStep(task),
                 System::nanoTime,
                 onWritten);
         supervisor = new TaskSupervisor(
-                reservedStore, worker.lease(), System::nanoTime, dependencies.events()::accept, worker::wake);
+                reservedStore,
+                worker.lease(),
+                System::nanoTime,
+                dependencies.events()::accept,
+                worker::wake,
+                limits::countsRunningTasks);
         backlog = new BacklogMonitor(store, cluster, dependencies.mastership());
         declaredSchedules =
                 new DeclaredSchedules(store, registry, cluster, schedules, manager::change, dependencies.schedules());
         longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
         parents = new WaitingParents(
-                store, dependencies, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
+                store, dependencies, limits, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.

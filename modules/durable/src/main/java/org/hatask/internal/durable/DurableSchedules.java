@@ -35,6 +35,11 @@ public final class DurableSchedules implements HaSchedules {
                     "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
         }
         DurableTasks.CheckedCall call = tasks.checkScheduledCall(task, arguments);
+        if (manager.limits().isOrdered(call.task().name())) {
+            throw new IllegalArgumentException(
+                    "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"
+                            + " a schedule has no place in the order of its key. Schedule another task that submits this one.");
+        }
         return write(
                 "schedule '" + id + "' of task " + task,
                 schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),

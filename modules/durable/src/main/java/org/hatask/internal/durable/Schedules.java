@@ -28,6 +28,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.Durations;
 import org.hatask.spi.TaskAttempt;
+import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
@@ -106,7 +107,25 @@ public final class Schedules {
         String nodeId = cluster.view().self().id();
         int maxAttempts = task.retry().maxAttempts();
         return Transitions.newSchedule(
-                idGenerator.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts);
+                        idGenerator.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts)
+                .withFlow(new TaskFlow(taskKey(task, recurrence), task.flow().priority(), false, null));
+    }
+
+    private @Nullable String taskKey(TaskDefinition task, Recurrence recurrence) {
+        return task.flow().isKeyed()
+                ? task.flow()
+                        .key(codec.readArguments(task, recurrence.arguments().getBytes(StandardCharsets.UTF_8)))
+                : null;
+    }
+
+    private static TaskRecord withPriorityOf(TaskDefinition task, TaskRecord schedule) {
+        TaskFlow flow = schedule.flow();
+        return schedule.withFlow(new TaskFlow(flow.key(), task.flow().priority(), flow.ordered(), flow.predecessor()));
+    }
+
+    /** Gives a schedule of {@link #put} the priority of the version that has executed its run, because no later put may follow. */
+    static TaskRecord afterClaim(TaskDefinition task, TaskRecord record) {
+        return record.recurrence() == null || KEY.equals(record.key()) ? record : withPriorityOf(task, record);
     }
 
     /** Applies the settings of the task to a stored schedule. */
@@ -116,13 +135,16 @@ public final class Schedules {
         Recurrence changed =
                 Recurrence.of(schedule).withDeclaredSettings(timings, task.misfire(), arguments, now, inRun);
         return Transitions.withRecurrence(
-                schedule, changed, task.signature(), task.retry().maxAttempts());
+                withPriorityOf(task, schedule),
+                changed,
+                task.signature(),
+                task.retry().maxAttempts());
     }
 
     /** Returns a text that covers all values that {@link #applySettings} writes. Nodes with equal texts must not overwrite each other. */
     static String describeSettings(TaskDefinition task) {
         return task.timings() + " " + task.misfire() + " " + task.signature() + " "
-                + task.retry().maxAttempts();
+                + task.retry().maxAttempts() + " " + task.flow().priority();
     }
 
     /**
@@ -264,6 +286,7 @@ public final class Schedules {
         // After a rollback, the old version does not find the schedule under the new name, and stores a duplicate.
         stored.stream().skip(1).forEach(this::endSchedule);
         TaskRecord existing = stored.isEmpty() ? submit(task, id, initial, now) : stored.get(0);
+        checkTaskKey(task, existing, initial);
         UnaryOperator<TaskRecord> step = putStep(task, initial, now);
         if (step.apply(existing).equals(existing)) {
             return view(existing);
@@ -285,7 +308,26 @@ public final class Schedules {
                 .orElseGet(() -> store.joinsTransaction()
                         ? submit(task, id, initial, now)
                         : record(task, task.name(), key(id), initial, now));
+        checkTaskKey(task, existing, initial);
         return view(putStep(task, initial, now).apply(existing));
+    }
+
+    /** The store cannot change the key of a record, and the runs would otherwise count for the limit of another key. */
+    private void checkTaskKey(TaskDefinition task, TaskRecord schedule, Recurrence wanted) {
+        String taskKey = taskKey(task, wanted);
+        if (taskKey == null || taskKey.equals(schedule.flow().key())) {
+            return;
+        }
+        if (schedule.flow().key() != null) {
+            throw new IllegalArgumentException(
+                    "Schedule '" + idOf(schedule) + "' of task " + task
+                            + " is not changed, because this id was stored with another @TaskKey argument. Use one id for each key.");
+        }
+        log.warn(
+                "Schedule '{}' of task {} was stored before the task had a @TaskKey, so its runs count for no key in a limit."
+                        + " Remove the schedule, and store it under another id",
+                idOf(schedule),
+                task);
     }
 
     private TaskRecord submit(TaskDefinition task, String id, Recurrence initial, Instant now) {

@@ -1,6 +1,8 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -8,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RoleRouter;
@@ -15,13 +18,16 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.Lease;
+import org.hatask.spi.Rate;
+import org.hatask.spi.TaskLimit;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
  * claims tasks for which no slot is free yet, as many as finished during the previous claim. This keeps the slots busy when tasks are
- * faster than a claim. One thread claims; any thread may read and reset the volatile fields.
+ * faster than a claim. Tasks with a limit are never prefetched. One thread claims; any thread may read and reset the volatile fields.
  */
 final class TaskPoller {
 
@@ -33,15 +39,31 @@ final class TaskPoller {
     /** How many tasks may be prefetched for each slot. */
     private static final int MAX_PREFETCH = 3;
 
+    /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities do not starve. */
+    private static final int CLAIMS_BY_PRIORITY = 4;
+
+    private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
+
+    /** Only the members' records show that another version limits a task. So a starting node waits this long to become a member. */
+    private static final Duration JOIN_WAIT = Duration.ofSeconds(5);
+
+    /** The regular polls are precise enough for a rate whose interval is longer than this number of poll intervals. */
+    private static final int MAX_AWAITED_INTERVALS = 20;
+
     private final TaskStore store;
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
     private final TaskManager.DurableDependencies dependencies;
     private final ClusterLimits limits;
+    private final ClaimPacer pacer;
     private final TaskRegistry registry;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
+    private final long startNanos;
+
+    /** The number of claims that have returned tasks. */
+    private long successfulClaims;
 
     /** How many tasks of each name the next claim prefetches. */
     private volatile Map<String, Integer> prefetch = Map.of();
@@ -55,6 +77,7 @@ final class TaskPoller {
             AttemptRunner runner,
             TaskManager.DurableDependencies dependencies,
             ClusterLimits limits,
+            ClaimPacer pacer,
             WorkerSettings settings,
             LongSupplier nanoTime) {
         this.store = store;
@@ -63,6 +86,8 @@ final class TaskPoller {
         this.runner = runner;
         this.dependencies = dependencies;
         this.limits = limits;
+        this.pacer = pacer;
+        this.startNanos = nanoTime.getAsLong();
         this.registry = dependencies.registry().get();
         this.settings = settings;
         this.nanoTime = nanoTime;
@@ -78,9 +103,17 @@ final class TaskPoller {
         claimedTasks.resetFreedSlots();
         Map<String, ClaimRequest.Claimable> executable =
                 executableTasks(dependencies.cluster().view());
+        // Read in this order, so that the limits include those of the members if this node has joined.
+        if (!limits.hasMemberLimits() && store.supportsFlowControl()) {
+            boolean hasWaited = nanoTime.getAsLong() - startNanos > JOIN_WAIT.toNanos();
+            executable.keySet().removeIf(task -> !hasWaited || isLimited(task, limits.declared()));
+        }
+        List<TaskLimit> effective = limits.forClaim();
+        executable.keySet().removeAll(pacer.startRound());
         // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
         // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
-        boolean moreMayBeDue = claim(worker, executable, true) | claim(worker, executable, false);
+        boolean moreMayBeDue = claim(worker, executable, effective, true) | claim(worker, executable, effective, false);
+        pacer.finishRound();
         Map<String, Integer> freedSlots = claimedTasks.resetFreedSlots();
         // A prefetched task would wait for the limit of this node while another node could execute the task.
         freedSlots.keySet().removeIf(task -> registry.concurrency(task) != null);
@@ -89,10 +122,22 @@ final class TaskPoller {
         return moreMayBeDue;
     }
 
-    private boolean claim(String worker, Map<String, ClaimRequest.Claimable> executable, boolean onlyLargest) {
+    private boolean isLimited(String task, List<TaskLimit> among) {
+        return !ClusterLimits.applyingTo(registry.names(task), among).isEmpty();
+    }
+
+    /** @param executable loses the names that need no further claim in this round */
+    private boolean claim(
+            String worker,
+            Map<String, ClaimRequest.Claimable> executable,
+            List<TaskLimit> effective,
+            boolean onlyLargest) {
         Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
         Map<String, Integer> capacity = new HashMap<>(freeCapacity);
-        prefetch.forEach((task, extra) -> capacity.computeIfPresent(task, (name, slots) -> slots + extra));
+        // A prefetched task would count against its limit without running, and would start later than its rate has
+        // planned.
+        prefetch.forEach((task, extra) ->
+                capacity.computeIfPresent(task, (name, slots) -> isLimited(task, effective) ? slots : slots + extra));
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
             return false;
@@ -114,11 +159,55 @@ final class TaskPoller {
         boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
         Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
-        List<TaskRecord> records = store.claim(new ClaimRequest(
-                holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches, limits.forClaim(), null));
-        records.forEach(record -> accept(worker, record));
+        Instant overdueBefore = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY
+                ? store.now().minus(OVERDUE_AFTER)
+                : null;
+        ClaimRequest request = new ClaimRequest(
+                holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches, effective, overdueBefore);
+        List<TaskRecord> records = store.claim(request);
+        successfulClaims += records.isEmpty() ? 0 : 1;
+        records.forEach(record -> track(worker, record, effective, overdueBefore));
+        runner.startWaitingTasks();
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
+        executable.keySet().removeAll(pauseIdleNames(request, wanted.keySet(), records));
+        expectStarts(records, effective);
         return records.size() == atMost;
+    }
+
+    /** Pauses and returns the names with a key or a limit for which the claim has found nothing. */
+    private List<String> pauseIdleNames(ClaimRequest request, Set<String> wanted, List<TaskRecord> records) {
+        List<String> idle =
+                new ArrayList<>(wanted.stream().filter(request::isControlled).toList());
+        if (idle.isEmpty()) {
+            return idle;
+        }
+        Set<String> found = records.stream()
+                .map(record -> registry.currentName(record.task()))
+                .collect(Collectors.toSet());
+        pacer.resume(found);
+        if (idle.removeAll(found) && records.size() == request.atMost()) {
+            return List.of(); // The other names may only have missed their turn.
+        }
+        idle.forEach(pacer::pause);
+        return idle;
+    }
+
+    /** Requests a claim at the next start that each rate of the claimed tasks allows. */
+    private void expectStarts(List<TaskRecord> records, List<TaskLimit> effective) {
+        Duration longest = settings.pollInterval().multipliedBy(MAX_AWAITED_INTERVALS);
+        for (TaskLimit limit : effective) {
+            Rate rate = limit.rate();
+            if (rate != null && rate.interval().compareTo(longest) <= 0) {
+                Instant now = store.now();
+                records.stream()
+                        .filter(record -> limit.tasks().contains(record.task()))
+                        .map(record -> record.state() == TaskState.RUNNING ? TaskRuns.startedAt(record) : now)
+                        .findFirst()
+                        // The store's times are cut to whole milliseconds.
+                        .ifPresent(start -> pacer.expectStart(Duration.between(now, start.plus(rate.interval()))
+                                .plusMillis(1)));
+            }
+        }
     }
 
     /** Adds the former names of the tasks. Omits a task if any of its names is paused. */
@@ -139,11 +228,21 @@ final class TaskPoller {
 
     /** Tracks a task that the store has assigned to this worker, and starts the task if a slot is free. */
     void accept(String worker, TaskRecord record) {
+        track(worker, record, limits.effective(), null);
+        runner.startWaitingTasks();
+    }
+
+    private void track(String worker, TaskRecord record, List<TaskLimit> effective, @Nullable Instant overdueBefore) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
-        ClaimedTask claimed = new ClaimedTask(worker, task, record, nanoTime.getAsLong());
-        if (claimedTasks.add(claimed)) {
-            runner.startWaitingTasks();
-        } else {
+        boolean overdue = overdueBefore != null && record.dueAt().isBefore(overdueBefore);
+        ClaimedTask claimed = new ClaimedTask(
+                worker,
+                task,
+                record,
+                nanoTime.getAsLong(),
+                overdue ? Integer.MAX_VALUE : record.flow().priority(),
+                ClusterLimits.applyingTo(task.names(), effective));
+        if (!claimedTasks.add(claimed)) {
             runner.release(claimed);
         }
     }

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.TaskReassignedEvent;
@@ -61,6 +62,7 @@ final class TaskSupervisor implements ClusterListener {
     private final LongSupplier nanoTime;
     private final Consumer<TaskReassignedEvent> onReassigned;
     private final Runnable wakePoller;
+    private final Predicate<String> holdsLimit;
     private final Set<String> departedIncarnations = ConcurrentHashMap.newKeySet();
 
     /** The incarnations whose process has died. Unlike those in {@link #departedIncarnations}, they may still be members. */
@@ -80,13 +82,16 @@ final class TaskSupervisor implements ClusterListener {
     /**
      * @param onReassigned receives an event for each task that was recovered from a lost node
      * @param wakePoller called when recovered tasks may be ready to claim
+     * @param holdsLimit whether a running task of this name keeps other tasks from starting
      */
     TaskSupervisor(
             TaskStore store,
             WorkerLease lease,
             LongSupplier nanoTime,
             Consumer<TaskReassignedEvent> onReassigned,
-            Runnable wakePoller) {
+            Runnable wakePoller,
+            Predicate<String> holdsLimit) {
+        this.holdsLimit = holdsLimit;
         this.store = store;
         this.lease = lease;
         this.nanoTime = nanoTime;
@@ -263,11 +268,10 @@ final class TaskSupervisor implements ClusterListener {
         return anyRecovered;
     }
 
-    /** Returns whether the task is a scheduled run that would start again while its node may still be executing it. */
+    /** Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This matters only for scheduled runs and limited tasks. */
     private boolean wouldOverlap(TaskRecord task) {
-        return task.recurrence() != null
-                && task.state() == TaskState.RUNNING
-                && TaskRuns.rerunsOnNodeLoss(task)
+        return task.state() == TaskState.RUNNING
+                && (task.recurrence() != null && TaskRuns.rerunsOnNodeLoss(task) || holdsLimit.test(task.task()))
                 && task.lease() != null
                 && possiblyCutOff.containsKey(
                         WorkerLease.incarnationOf(task.lease().worker()));

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -54,6 +55,7 @@ final class TaskWorker {
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
+    private final ClaimPacer pacer;
     private final TaskPoller poller;
     private final ClaimReconciler reconciler;
     private final ScheduledExecutorService pollerThread =
@@ -103,7 +105,8 @@ final class TaskWorker {
                 nanoTime,
                 onWritten,
                 this::onCapacityChanged);
-        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, settings, nanoTime);
+        pacer = new ClaimPacer(this::schedule, pollJob::runSoon, nanoTime);
+        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, pacer, settings, nanoTime);
         reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
     }
 
@@ -140,8 +143,22 @@ final class TaskWorker {
         }
     }
 
-    private void onCapacityChanged(String task) {
-        if (poller.hasBacklog() && claimedTasks.needsMore(task)) {
+    private void schedule(Runnable action, long delayNanos) {
+        try {
+            tickThread.schedule(action, delayNanos, TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            log.debug("Skipped a wake-up of the poller, because this node is stopping");
+        }
+    }
+
+    private void onCapacityChanged(ClaimedTask claimed) {
+        if (!claimed.holdsLimit()) {
+            if (poller.hasBacklog() && claimedTasks.needsMore(claimed.task().name())) {
+                pollJob.runSoon();
+            }
+        } else if (claimed.state() == ClaimedTask.ClaimState.DONE) {
+            // The store counts the task against its limit until the final change is written.
+            claimed.limits().forEach(limit -> pacer.resume(limit.tasks()));
             pollJob.runSoon();
         }
     }
@@ -220,7 +237,10 @@ final class TaskWorker {
         finish(atMost);
         pollerThread.shutdown();
         tickThread.shutdownNow();
-        runner.close(atMost);
-        lease.release();
+        if (runner.close(atMost)) {
+            lease.release();
+        } else {
+            lease.stopRenewing();
+        }
     }
 }

@@ -1,6 +1,8 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -9,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcome;
 import org.hatask.TaskRejectedException;
@@ -25,7 +28,7 @@ import org.hatask.spi.TaskStore;
 /**
  * Resolves a deadlock between parent and child tasks. The deadlock occurs when every durable task on this node waits for the result of
  * another durable task, the child, and no slot is free for the child. The parent's wait then fails. The child stays in the store and
- * runs later.
+ * runs later. The same happens if the parents hold a limit that the child needs; see {@link LimitDeadlocks}.
  *
  * <p>This class also lets a draining node, which otherwise claims no new tasks, run the children that its running tasks wait for.
  *
@@ -38,28 +41,40 @@ final class WaitingParents {
 
     private static final int MAX_LOOKUPS = 500;
 
-    private record ChildWait(TaskContext parent, String childId) {}
+    private record ChildWait(TaskContext parent, String childId) {
+
+        String parentId() {
+            return TaskRuns.taskIdOf(parent.taskId());
+        }
+    }
 
     private final Map<CompletableFuture<?>, ChildWait> waits = new ConcurrentHashMap<>();
     private final TaskStore store;
     private final TaskManager.DurableDependencies dependencies;
     private final TaskExecutor executor;
 
+    private final ClusterLimits limits;
+    private final LimitDeadlocks limitDeadlocks = new LimitDeadlocks();
     private final Predicate<String> hasSlot;
     private final LongSupplier nanoTime;
     private Set<TaskContext> stalledParents = Set.of();
     private long stalledSinceNanos;
 
+    /** The {@code nanoTime} since which each parent that holds a limit has been waiting. */
+    private final Map<TaskContext, Long> limitedSinceNanos = new HashMap<>();
+
     /** @param hasSlot whether a task of this name could start on this node now */
     WaitingParents(
             TaskStore store,
             TaskManager.DurableDependencies dependencies,
+            ClusterLimits limits,
             Predicate<String> hasSlot,
             LongSupplier nanoTime) {
         this.store = store;
         this.dependencies = dependencies;
         this.executor = dependencies.executor();
 
+        this.limits = limits;
         this.hasSlot = hasSlot;
         this.nanoTime = nanoTime;
     }
@@ -104,7 +119,7 @@ final class WaitingParents {
     /** Fails the waits for children without a slot, if the same parents have all been waiting for the whole grace period. */
     void check() {
         Set<TaskContext> parents =
-                waits.values().stream().map(ChildWait::parent).collect(Collectors.toSet());
+                waits.values().stream().map(ChildWait::parent).collect(Collectors.toCollection(HashSet::new));
         Set<TaskContext> waiting = parents.isEmpty() ? Set.of() : executor.durableAttemptsIfAllWait(parents);
         long now = nanoTime.getAsLong();
         if (waiting.isEmpty() || !waiting.equals(stalledParents)) {
@@ -114,6 +129,49 @@ final class WaitingParents {
             stalledSinceNanos = now;
             failBlockedWaits();
         }
+        parents.removeIf(parent -> !parent.isDurable()
+                || !limits.countsRunningTasks(parent.taskName())
+                || !executor.waitsForFuture(parent));
+        limitedSinceNanos.keySet().retainAll(parents);
+        parents.removeIf(
+                parent -> now - limitedSinceNanos.computeIfAbsent(parent, first -> now) < GRACE_PERIOD.toNanos());
+        if (!parents.isEmpty()) {
+            failWaitsForOwnLimit(parents);
+        }
+    }
+
+    private void failWaitsForOwnLimit(Set<TaskContext> parents) {
+        List<Map.Entry<CompletableFuture<?>, ChildWait>> stalled = waits.entrySet().stream()
+                .filter(each -> parents.contains(each.getValue().parent()))
+                .limit(MAX_LOOKUPS)
+                .toList();
+        Set<String> ids = stalled.stream()
+                .map(Map.Entry::getValue)
+                .flatMap(wait -> Stream.of(wait.parentId(), wait.childId()))
+                .collect(Collectors.toSet());
+        Map<String, TaskRecord> records = store.summaries(ids).stream()
+                .collect(Collectors.toMap(TaskRecord::id, record -> record, (first, second) -> first));
+        Map<CompletableFuture<?>, LimitDeadlocks.Wait> stored = new HashMap<>();
+        for (Map.Entry<CompletableFuture<?>, ChildWait> each : stalled) {
+            TaskRecord parent = records.get(each.getValue().parentId());
+            TaskRecord child = records.get(each.getValue().childId());
+            if (parent != null && child != null) {
+                stored.put(each.getKey(), new LimitDeadlocks.Wait(parent, child));
+            }
+        }
+        Map<LimitDeadlocks.Wait, String> deadlocked =
+                limitDeadlocks.find(List.copyOf(stored.values()), limits.effective());
+        stored.forEach((result, wait) -> {
+            String limit = deadlocked.get(wait);
+            if (limit != null) {
+                fail(
+                        result,
+                        wait.parent().task(),
+                        wait.child(),
+                        "waiting tasks hold the limit '" + limit + "' that the awaited task needs",
+                        "give the two tasks different limits");
+            }
+        });
     }
 
     private void failBlockedWaits() {
@@ -131,21 +189,25 @@ final class WaitingParents {
         waits.forEach((result, wait) -> {
             TaskRecord child = blocked.get(wait.childId());
             if (child != null && stalledParents.contains(wait.parent())) {
-                dependencies.callbacks().execute(() -> result.completeExceptionally(deadlockException(wait, child)));
+                fail(
+                        result,
+                        wait.parent().taskName(),
+                        child,
+                        "all slots of this node are held by durable tasks that wait for other durable tasks",
+                        "raise ha.durable.concurrency");
             }
         });
     }
 
-    private static TaskRejectedException deadlockException(ChildWait wait, TaskRecord child) {
-        return new TaskRejectedException(
-                "Task " + wait.parent().taskName() + " cannot wait for durable task "
-                        + wait.childId()
-                        + ": all slots of this node are held by durable tasks that wait for other durable"
-                        + " tasks, which is a deadlock. The awaited task stays stored and runs later. Submit it without"
-                        + " waiting for its result, call a direct task instead, or raise ha.durable.concurrency.",
+    private void fail(CompletableFuture<?> result, String parent, TaskRecord child, String cause, String remedy) {
+        TaskRejectedException deadlock = new TaskRejectedException(
+                "Task " + parent + " cannot wait for durable task " + child.id() + ": " + cause
+                        + ", which is a deadlock. The awaited task stays stored and runs later. Submit it without"
+                        + " waiting for its result, call a direct task instead, or " + remedy + ".",
                 child.task(),
                 child.id(),
                 child.lastNode(),
                 TaskOutcome.MAY_HAVE_RUN);
+        dependencies.callbacks().execute(() -> result.completeExceptionally(deadlock));
     }
 }

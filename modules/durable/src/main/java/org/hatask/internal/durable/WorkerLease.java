@@ -151,9 +151,14 @@ final class WorkerLease {
         return current != null && isHeld() && nanoTime.getAsLong() - current.heldSinceNanos() >= length.toNanos();
     }
 
+    /** Stops renewing, so that the registration expires. */
+    void stopRenewing() {
+        thread.shutdownNow();
+    }
+
     /** Stops renewing, and then removes the registration. */
     void release() {
-        thread.shutdownNow();
+        stopRenewing();
         try {
             if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
                 log.debug("A lease renewal is still in progress; releasing the lease anyway");

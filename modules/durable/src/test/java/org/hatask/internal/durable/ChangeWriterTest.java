@@ -54,7 +54,7 @@ class ChangeWriterTest {
         TaskRecord pending = kept(id);
         TaskRecord leased = pending.leasedTo(LEASE);
         assertThat(store.replace(List.of(leased))).containsExactly(true);
-        return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0);
+        return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0, 0, List.of());
     }
 
     private TaskRecord kept(String id) {

@@ -16,8 +16,8 @@ class ClaimedTasksTest {
     private final TaskExecutor executor = mock();
     private final TaskDefinition mail = mock();
     private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, executor);
-    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0);
-    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0);
+    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
 
     @BeforeEach
     void claimTwoTasksForOneSlot() {
@@ -36,6 +36,16 @@ class ClaimedTasksTest {
 
         assertThat(tasks.assignSlot()).isSameAs(second);
         assertThat(tasks.all()).containsExactly(first, second);
+    }
+
+    @Test
+    void aFreeSlotGoesToTheHighestRank() {
+        ClaimedTask urgent = new ClaimedTask("w.1", mail, mock(), 0, 1, List.of());
+        tasks.add(urgent);
+
+        tasks.finish(first);
+
+        assertThat(tasks.assignSlot()).isSameAs(urgent);
     }
 
     @Test

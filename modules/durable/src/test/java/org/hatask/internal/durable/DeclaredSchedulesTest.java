@@ -84,6 +84,10 @@ class DeclaredSchedulesTest {
                 misfire = Misfire.RUN_ALL)
         public void five() {}
 
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "a", misfire = Misfire.RUN_ALL, priority = 7)
+        public void urgent() {}
+
         @HaTask(name = "mail.send", delivery = Delivery.DURABLE)
         public void send(String address) {}
 
@@ -206,6 +210,21 @@ class DeclaredSchedulesTest {
         for (SchedulingNode node : living) {
             assertThat(schedule(node).timings()).isEqualTo(task(method).timings());
         }
+    }
+
+    @Test
+    void theScheduleHasThePriorityOfTheNewestVersion() {
+        start((String) null, "two");
+        SchedulingNode canary = start((String) null, "urgent");
+        pass(1);
+        assertThat(store.find("a", Schedules.KEY).orElseThrow().flow().priority())
+                .isEqualTo(7);
+
+        stop(canary);
+        pass(1);
+
+        assertThat(store.find("a", Schedules.KEY).orElseThrow().flow().priority())
+                .isZero();
     }
 
     @Test

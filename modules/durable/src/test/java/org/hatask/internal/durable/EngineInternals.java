@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +37,8 @@ public final class EngineInternals {
     /** Writes a change as a worker does, checks that the result is WRITTEN, and returns the worker's copy of the record. */
     public static TaskRecord writeAsWorker(TaskStore store, TaskRecord running, UnaryOperator<TaskRecord> change)
             throws Exception {
-        ClaimedTask claimed = new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0);
+        ClaimedTask claimed =
+                new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0, 0, List.of());
         try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
             assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
                     .isEqualTo(ChangeWriter.WriteResult.WRITTEN);

@@ -56,9 +56,10 @@ class TaskSupervisorTest {
     private final List<TaskReassignedEvent> events = new ArrayList<>();
     private final AtomicInteger changed = new AtomicInteger();
     private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
+    private final List<String> limited = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
     private final TaskSupervisor supervisor =
-            new TaskSupervisor(store, lease, nanos::get, events::add, changed::incrementAndGet);
+            new TaskSupervisor(store, lease, nanos::get, events::add, changed::incrementAndGet, limited::contains);
     private final Housekeeper housekeeper = new Housekeeper(store, lease, RETENTION, nanos::get);
 
     private static Node node(String id, NodeState state) {
@@ -235,6 +236,20 @@ class TaskSupervisorTest {
     }
 
     @Test
+    void aLimitedTaskOfADisconnectedNodeKeepsItsClaimUntilTheNodeHasStoppedIt() {
+        limited.add("task");
+        TaskRecord before = running("t", 2);
+        cluster.setMembers(List.of(SELF), OperatorCommands.NONE);
+
+        supervisor.supervise();
+        assertThat(task("t")).isEqualTo(before);
+
+        supervisor.onProcessDied(OTHER.incarnation());
+        supervisor.supervise();
+        assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
+    }
+
+    @Test
     void nodeThatIsNoMemberForAMomentTakesNothingFromItself() {
         die(SELF);
 
@@ -261,8 +276,8 @@ class TaskSupervisorTest {
                 "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
         clock.ahead = Duration.ofMillis(10);
         TaskStore locked = new FlakyStore(store).lock("t2").store();
-        TaskSupervisor other =
-                new TaskSupervisor(locked, lease, System::nanoTime, events::add, changed::incrementAndGet);
+        TaskSupervisor other = new TaskSupervisor(
+                locked, lease, System::nanoTime, events::add, changed::incrementAndGet, limited::contains);
         store.release(workerOf(OTHER));
 
         other.supervise();
@@ -277,7 +292,8 @@ class TaskSupervisorTest {
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
         WorkerLease shorter =
                 new WorkerLease(store, new TaskStoreMonitor(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
-        TaskSupervisor watching = new TaskSupervisor(store, shorter, nanos::get, events::add, changed::incrementAndGet);
+        TaskSupervisor watching = new TaskSupervisor(
+                store, shorter, nanos::get, events::add, changed::incrementAndGet, limited::contains);
         shorter.renew();
         renewForOneLength(shorter);
         store.register(workerOf(OTHER), Duration.ofMinutes(1));

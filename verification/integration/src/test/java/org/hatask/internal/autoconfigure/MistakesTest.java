@@ -46,6 +46,8 @@ class MistakesTest {
             Map.entry("ha.failure-detection.max-ejected", "101%"),
             Map.entry("ha.fence.table", "a b"),
             Map.entry("ha.jdbc.initialize-schema", "sometimes"),
+            Map.entry("ha.limits.erp.concurrency", "many"),
+            Map.entry("ha.limits.erp.concurency", "5"),
             Map.entry("ha.node.host", "a b"),
             Map.entry("ha.node.id", "a/b"),
             Map.entry("ha.node.scheme", "ftp"),
@@ -63,7 +65,7 @@ class MistakesTest {
             Map.entry("ha.zookeeper.embedded.ensemble", "n1"));
 
     /** Map properties whose keys the application chooses. */
-    private static final Set<String> MAPS = Set.of("ha.groups", "ha.tasks");
+    private static final Set<String> MAPS = Set.of("ha.groups", "ha.limits", "ha.tasks");
 
     /** Properties that accept any text as a name or location. */
     private static final Set<String> FREE = Set.of(

@@ -165,7 +165,8 @@ public final class SimulatedSchedule {
                     LEASE,
                     process::nanoTime,
                     this::checkLease);
-            supervisor = new TaskSupervisor(workerStore, lease, process::nanoTime, event -> {}, () -> {});
+            supervisor =
+                    new TaskSupervisor(workerStore, lease, process::nanoTime, event -> {}, () -> {}, task -> false);
             job = VERSIONS.get(started++ % VERSIONS.size());
             declared = new SchedulingNode(workerStore, cluster, event -> {}, job).declared;
         }

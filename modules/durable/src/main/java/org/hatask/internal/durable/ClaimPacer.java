@@ -1,0 +1,124 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+
+/**
+ * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim may need a lock that the whole cluster
+ * shares. A task name therefore <em>pauses</em> briefly after claims that found nothing, so that a stream of submissions cannot keep the
+ * lock busy. The pacer also wakes the poller when a pause ends, and when a rate allows the next start. The object's monitor guards all
+ * state.
+ */
+final class ClaimPacer {
+
+    private static final long MIN_PAUSE = Duration.ofMillis(2).toNanos();
+    private static final long MAX_PAUSE = Duration.ofMillis(50).toNanos();
+
+    /** The minimum time between two wake-ups for rates. One claim takes several starts of a faster rate. */
+    private static final long MIN_RATE_GAP = Duration.ofMillis(20).toNanos();
+
+    /** How many claims may find nothing at the time of a rate, because the lock was busy or the clocks differ. */
+    private static final int RATE_TRIES = 3;
+
+    /** Runs actions after a delay. */
+    interface Timer {
+        void schedule(Runnable action, long delayNanos);
+    }
+
+    private record Pause(long length, long end) {}
+
+    private final Timer timer;
+    private final Runnable wakePoller;
+    private final LongSupplier nanoTime;
+    private final long startNanos;
+
+    // All times are nanoseconds since startNanos.
+    private final Map<String, Pause> pauses = new HashMap<>();
+    private final NavigableSet<Long> wakeUps = new TreeSet<>();
+
+    /** Whether a wake-up has come since the last round. That round ignores the pauses, so that one wake-up does not cause another. */
+    private boolean woken;
+
+    private int rateTriesLeft;
+
+    ClaimPacer(Timer timer, Runnable wakePoller, LongSupplier nanoTime) {
+        this.timer = timer;
+        this.wakePoller = wakePoller;
+        this.nanoTime = nanoTime;
+        this.startNanos = nanoTime.getAsLong();
+    }
+
+    /** Returns the names that this round of claims must omit, and makes sure that another round follows their pause. */
+    synchronized Set<String> startRound() {
+        Set<String> paused = new HashSet<>();
+        long now = now();
+        long firstEnd = Long.MAX_VALUE;
+        for (Map.Entry<String, Pause> each : pauses.entrySet()) {
+            if (!woken && each.getValue().end() > now) {
+                paused.add(each.getKey());
+                firstEnd = Math.min(firstEnd, each.getValue().end());
+            }
+        }
+        woken = false;
+        if (!paused.isEmpty() && wakeUps.floor(firstEnd) == null) {
+            wakeAt(firstEnd, false);
+        }
+        return paused;
+    }
+
+    /** Repeats the round shortly if the round should have found the next start of a rate, and did not. */
+    synchronized void finishRound() {
+        if (rateTriesLeft > 0 && --rateTriesLeft > 0) {
+            wakeAt(now() + MIN_RATE_GAP, false);
+        }
+    }
+
+    /** Starts a pause after a claim that found nothing. The length doubles with each such claim. */
+    synchronized void pause(String task) {
+        Pause last = pauses.get(task);
+        long length = last == null ? MIN_PAUSE : Math.min(MAX_PAUSE, 2 * last.length());
+        pauses.put(task, new Pause(length, now() + length));
+    }
+
+    /** Ends the pauses of these names, because their tasks can probably start. */
+    synchronized void resume(Collection<String> tasks) {
+        tasks.forEach(pauses::remove);
+    }
+
+    /** Records that a claim has used a start of a rate, which allows the next start after the delay. */
+    synchronized void expectStart(Duration delay) {
+        rateTriesLeft = 0;
+        long now = now();
+        long wanted = now + delay.toNanos();
+        Long near = wakeUps.floor(wanted + MIN_RATE_GAP);
+        if (near == null || near < wanted) {
+            wakeAt(Math.max(wanted, (near == null ? now : near) + MIN_RATE_GAP), true);
+        }
+    }
+
+    private void wakeAt(long time, boolean forRate) {
+        if (wakeUps.add(time)) {
+            timer.schedule(() -> wake(time, forRate), time - now());
+        }
+    }
+
+    private void wake(long time, boolean forRate) {
+        synchronized (this) {
+            wakeUps.remove(time);
+            woken = true;
+            rateTriesLeft = forRate ? RATE_TRIES : rateTriesLeft;
+        }
+        wakePoller.run();
+    }
+
+    private long now() {
+        return nanoTime.getAsLong() - startNanos;
+    }
+}

@@ -1,0 +1,190 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.LimitedTasks.MOST_RUNNING;
+import static org.hatask.LimitedTasks.STARTS;
+import static org.hatask.LimitedTasks.gate;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.when;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.hatask.internal.durable.FlakyStore;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.LimitOverride;
+import org.hatask.spi.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+
+/** Tests limits on nodes with different configurations and stores. */
+@HaClusterTest(nodes = 0, classes = LimitDeploymentsTest.Application.class)
+@ExtendWith(OutputCaptureExtension.class)
+@Timeout(120)
+class LimitDeploymentsTest {
+
+    private static final Duration LONG = Duration.ofSeconds(40);
+    private static final Duration A_MOMENT = Duration.ofMillis(300);
+
+    private static volatile boolean hasFlowControl;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(LimitedTasks.class)
+    static class Application {
+
+        @Bean
+        @Primary
+        @ConditionalOnProperty(name = "store", havingValue = "silent")
+        TaskStore withoutNotifications() {
+            return new FlakyStore(new MemoryTaskStore(Clock.systemUTC(), 1000))
+                    .withoutNotifications()
+                    .store();
+        }
+
+        @Bean
+        @Primary
+        @ConditionalOnProperty(name = "store", havingValue = "basic")
+        TaskStore withoutFlowControl() {
+            TaskStore store = spy(new MemoryTaskStore(Clock.systemUTC(), 1000));
+            when(store.supportsFlowControl()).thenAnswer(call -> hasFlowControl);
+            return store;
+        }
+    }
+
+    @AfterEach
+    void reset() {
+        LimitedTasks.reset();
+    }
+
+    private static void submit(HaTasks tasks, int count, String task, String name) {
+        tasks.submitAll(IntStream.range(0, count)
+                .mapToObj(i -> tasks.prepare(task, name))
+                .toList());
+    }
+
+    private static void awaitStarts(int count) {
+        await().atMost(LONG).during(A_MOMENT).until(() -> STARTS.size() == count);
+    }
+
+    @Test
+    void theStrictestVersionAppliesUnlessAnOperatorOverridesIt(HaTestCluster cluster) {
+        // The first node executes nothing, so the second node must take the limits from the member record.
+        HaTasks tasks = cluster.add(
+                        "strict",
+                        "ha.node.accepts-tasks=false",
+                        "ha.limits.erp.concurrency=1",
+                        "ha.tasks[flow.plain].limit.name=erp")
+                .bean(HaTasks.class);
+        gate("a");
+        submit(tasks, 6, "flow.plain", "a");
+        submit(tasks, 6, "flow.export", "a");
+
+        cluster.add("generous", "ha.limits.erp.concurrency=10");
+        awaitStarts(1);
+
+        cluster.node("strict").bean(TaskManager.class).limits().override("erp", new LimitOverride(3, null));
+        awaitStarts(3);
+
+        cluster.node("strict").bean(TaskManager.class).limits().override("erp", null);
+        cluster.stop("strict");
+        awaitStarts(12);
+        assertThat(MOST_RUNNING).hasValue(12);
+    }
+
+    @Test
+    void aMethodThatIgnoresTheShutdownKeepsItsSlotUntilTheLeaseExpires(HaTestCluster cluster, CapturedOutput output) {
+        HaTasks tasks = cluster.add("old", "spring.lifecycle.timeout-per-shutdown-phase=200ms", "ha.durable.lease=5m")
+                .bean(HaTasks.class);
+        gate("stuck");
+        DurableTask stuck = tasks.submit("flow.single", "stuck");
+        awaitStarts(1);
+        HaTasks other = cluster.add("new").bean(HaTasks.class);
+
+        // Unlike HaTestCluster.stop, this leaves the process alive.
+        ((ConfigurableApplicationContext) cluster.node("old").context()).close();
+
+        await().atMost(LONG).during(Duration.ofMillis(1200)).until(() -> STARTS.size() == 1);
+        assertThat(other.find(stuck.id())).map(DurableTask::state).contains(TaskState.RUNNING);
+        assertThat(output).contains("keeps its place in its limit");
+        gate("stuck").complete(null);
+    }
+
+    @Test
+    void freeSlotsAndRatesWakeThePollerWithoutAPoll(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "store=silent", "ha.durable.lease=5m", "ha.durable.poll-interval=2m")
+                .bean(HaTasks.class);
+
+        submit(tasks, 10, "flow.single", "slot");
+        await().atMost(LONG).until(() -> STARTS.size() == 10);
+        submit(tasks, 10, "flow.spaced", "rate");
+        await().atMost(LONG).until(() -> STARTS.size() == 20);
+        submit(tasks, 10, "flow.sync", "rate of a key");
+        await().atMost(LONG).until(() -> STARTS.size() == 30);
+    }
+
+    @Test
+    void anOverdueTaskStartsBeforeTheHigherPrioritiesAreFinished(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "ha.durable.lease=10m").bean(HaTasks.class);
+        gate("first");
+        tasks.submit("flow.single", "first");
+        awaitStarts(1);
+        tasks.prepare("flow.single", "low").priority(-1).submit();
+        cluster.moveClock(Duration.ofMinutes(2));
+        submit(tasks, 30, "flow.single", "high");
+
+        gate("first").complete(null);
+
+        await().atMost(LONG).until(() -> STARTS.size() == 32);
+        assertThat(STARTS.indexOf("low")).isBetween(2, 15);
+    }
+
+    @Test
+    void aStoreWithoutFlowControlFailsStartup(HaTestCluster cluster) {
+        hasFlowControl = false;
+
+        assertThatThrownBy(() -> cluster.add("n1", "store=basic"))
+                .hasStackTraceContaining("supports no keys, priorities and limits")
+                .hasStackTraceContaining("ha.task-store.type=jdbc");
+    }
+
+    @Test
+    void aStoreWithoutFlowControlRejectsTheOptionsOfASubmission(HaTestCluster cluster) {
+        hasFlowControl = true;
+        HaTasks tasks = cluster.add("n1", "store=basic").bean(HaTasks.class);
+        hasFlowControl = false;
+
+        assertThatThrownBy(() -> tasks.prepare("flow.plain", "a").priority(1).submit())
+                .hasMessageContaining("does not support priorities. Set ha.task-store.type=jdbc");
+        assertThatThrownBy(() -> tasks.prepare("flow.plain", "a")
+                        .idempotencyKey("k")
+                        .replaceWaiting()
+                        .submit())
+                .hasMessageContaining("does not support replaceWaiting()");
+    }
+
+    @Test
+    void mistakesInTheConfigurationAreReported(HaTestCluster cluster, CapturedOutput output) {
+        assertThatThrownBy(() -> cluster.add("n1", "ha.tasks[flow.plain].limit.concurency=1"))
+                .hasStackTraceContaining("limit.concurency has no effect");
+
+        cluster.add("n2", "ha.limits.epr.concurrency=1");
+
+        assertThat(output).contains("The properties under ha.limits.\"[epr]\" have no effect");
+    }
+}

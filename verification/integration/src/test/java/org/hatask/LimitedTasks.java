@@ -1,0 +1,101 @@
+package org.hatask;
+
+import static org.hatask.Delivery.DURABLE;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.stereotype.Component;
+
+/** Tasks with keys, priorities and limits. All nodes write to one static journal. */
+@Component("flow")
+class LimitedTasks {
+
+    /** The names of the calls, in the order of their starts. */
+    static final List<String> STARTS = new CopyOnWriteArrayList<>();
+
+    static final AtomicInteger MOST_RUNNING = new AtomicInteger();
+
+    private static final AtomicInteger RUNNING = new AtomicInteger();
+    private static final Map<String, CompletableFuture<Void>> GATES = new ConcurrentHashMap<>();
+
+    @Autowired
+    private HaTasks tasks;
+
+    static void reset() {
+        GATES.values().forEach(gate -> gate.complete(null));
+        GATES.clear();
+        STARTS.clear();
+        MOST_RUNNING.set(0);
+    }
+
+    /** Returns the future for which the calls of this name wait. They ignore interrupts meanwhile. */
+    static CompletableFuture<Void> gate(String name) {
+        return GATES.computeIfAbsent(name, unused -> new CompletableFuture<>());
+    }
+
+    /** A call whose name starts with "fail" fails in its first attempt. */
+    private static void run(String name) {
+        MOST_RUNNING.accumulateAndGet(RUNNING.incrementAndGet(), Math::max);
+        STARTS.add(name);
+        GATES.getOrDefault(name, CompletableFuture.completedFuture(null)).join();
+        RUNNING.decrementAndGet();
+        if (name.startsWith("fail") && TaskContext.find().orElseThrow().attempt() == 1) {
+            throw new IllegalStateException(name);
+        }
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(name = "erp", concurrency = 2))
+    public void export(String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(name = "erp"))
+    public void reconcile(String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(ordered = true), retry = @Retry(maxAttempts = 2, delay = "50ms"))
+    public void apply(@TaskKey String account, String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, priority = 1, limit = @Limit(name = "one", concurrency = 1))
+    public void single(String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, timeout = "200ms", limit = @Limit(name = "one"))
+    public void brief(String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, timeout = "200ms", limit = @Limit(concurrency = 1))
+    public CompletableFuture<Void> async(String name) {
+        return CompletableFuture.runAsync(() -> run(name), action -> new Thread(action).start());
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(name = "one"))
+    public CompletableFuture<Void> parent() {
+        return tasks.result(tasks.submit("flow.single", "child").id(), Void.class);
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(rate = "20/1s"))
+    public void spaced(String name) {
+        run(name);
+    }
+
+    @HaTask(delivery = DURABLE, priority = 3, limit = @Limit(rate = "20/1s", perKey = true))
+    public void sync(@TaskKey String shop) {
+        run(shop);
+    }
+
+    @HaTask(delivery = DURABLE, retry = @Retry(maxAttempts = 2, delay = "1h"))
+    public void plain(String name) {
+        run(name);
+    }
+}

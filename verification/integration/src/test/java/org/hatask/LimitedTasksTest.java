@@ -1,0 +1,182 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.LimitedTasks.MOST_RUNNING;
+import static org.hatask.LimitedTasks.STARTS;
+import static org.hatask.LimitedTasks.gate;
+
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.TaskFlow;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests limits, order and priorities on two nodes with default settings. */
+@HaClusterTest(
+        nodes = 2,
+        classes = {EngineAlone.Application.class, LimitedTasks.class})
+@Timeout(120)
+class LimitedTasksTest {
+
+    private static final Duration LONG = Duration.ofSeconds(60);
+
+    static HaTestCluster cluster;
+    static HaTasks tasks;
+
+    @BeforeAll
+    static void share(HaTestCluster shared) {
+        cluster = shared;
+        tasks = shared.node("n1").bean(HaTasks.class);
+    }
+
+    @AfterEach
+    void reset() {
+        LimitedTasks.reset();
+    }
+
+    private static void awaitSuccess(List<DurableTask> submitted) {
+        submitted.forEach(
+                task -> assertThat(tasks.result(task.id(), Void.class)).succeedsWithin(LONG));
+    }
+
+    private static void awaitStarts(String... names) {
+        await().atMost(LONG).untilAsserted(() -> assertThat(STARTS).containsExactly(names));
+    }
+
+    @Test
+    void tasksWithOneLimitNameShareItsConcurrencyInTheCluster() {
+        gate("a");
+        List<DurableTask> submitted = IntStream.range(0, 12)
+                .mapToObj(i -> cluster.node("n" + (1 + i % 2))
+                        .bean(HaTasks.class)
+                        .submit(i % 3 == 0 ? "flow.export" : "flow.reconcile", "a"))
+                .toList();
+        awaitStarts("a", "a");
+
+        gate("a").complete(null);
+
+        awaitSuccess(submitted);
+        assertThat(MOST_RUNNING).hasValue(2);
+    }
+
+    @Test
+    void aRetryKeepsItsPlaceInTheOrderOfItsKey() {
+        awaitSuccess(tasks.submitAll(List.of("1", "fail", "3", "4").stream()
+                .map(name -> tasks.prepare("flow.apply", "anna", name))
+                .toList()));
+
+        assertThat(STARTS).containsExactly("1", "fail", "fail", "3", "4");
+    }
+
+    @Test
+    void aHigherPriorityStartsFirst() {
+        gate("first");
+        tasks.submit("flow.single", "first");
+        awaitStarts("first");
+        List<DurableTask> submitted = List.of(
+                tasks.prepare("flow.single", "low").priority(-5).submit(),
+                tasks.submit("flow.single", "declared"),
+                tasks.prepare("flow.single", "high").priority(5).submit());
+
+        gate("first").complete(null);
+
+        awaitSuccess(submitted);
+        assertThat(STARTS).containsExactly("first", "high", "declared", "low");
+    }
+
+    @Test
+    void workThatOutlastsItsTimeoutKeepsItsSlot() {
+        gate("stuck");
+        tasks.submit("flow.brief", "stuck");
+        tasks.submit("flow.async", "stuck");
+        awaitStarts("stuck", "stuck");
+        tasks.submit("flow.single", "next");
+        tasks.submit("flow.async", "next");
+
+        // A task without a limit loses its claim two seconds after its timeout.
+        await().during(Duration.ofMillis(2800)).until(() -> STARTS.size() == 2);
+        gate("stuck").complete(null);
+
+        awaitStarts("stuck", "stuck", "next", "next");
+    }
+
+    @Test
+    void aWaitForAChildUnderTheOwnExhaustedLimitFails() {
+        assertThat(cluster.node("n2").bean(LimitedTasks.class).parent())
+                .failsWithin(LONG)
+                .withThrowableThat()
+                .withMessageContaining("the limit 'one' that the awaited task needs, which is a deadlock");
+
+        awaitStarts("child");
+    }
+
+    @Test
+    void aScheduleHasTheKeyAndThePriorityOfItsTask() {
+        HaSchedules schedules = cluster.node("n1").bean(HaSchedules.class);
+        Timing yearly = Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC);
+
+        schedules.put("flow.sync", "main", yearly, "shop");
+
+        assertThat(cluster.node("n2").bean(TaskManager.class).find("flow.sync", "@scheduled main"))
+                .hasValueSatisfying(
+                        record -> assertThat(record.flow()).isEqualTo(new TaskFlow("shop", 3, false, null)));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> schedules.put("flow.sync", "main", yearly, "other shop"))
+                .withMessageContaining("Use one id for each key");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> schedules.put("flow.apply", "main", yearly, "anna", "1"))
+                .withMessageContaining("its limit is ordered");
+    }
+
+    private static TaskSubmission replacing(String key, String name) {
+        return tasks.prepare("flow.plain", name).idempotencyKey(key).replaceWaiting();
+    }
+
+    @Test
+    void theFutureOfAReplacedTaskCompletesWithTheNewArguments() {
+        DurableTask first =
+                replacing("debounce", "old").startAfter(Duration.ofHours(1)).submit();
+
+        List<DurableTask> later = tasks.submitAll(List.of(
+                tasks.prepare("flow.plain", "a"), replacing("debounce", "new"), tasks.prepare("flow.plain", "b")));
+
+        assertThat(later.get(1).id()).isEqualTo(first.id());
+        awaitSuccess(later);
+        assertThat(STARTS).containsExactlyInAnyOrder("a", "new", "b");
+    }
+
+    @Test
+    void aSuccessorCancelsTheRetryOfItsPredecessor() {
+        gate("fail");
+        DurableTask first = replacing("update", "fail").submit();
+        awaitStarts("fail");
+        replacing("update", "second").submit();
+        DurableTask last = replacing("update", "third").submit();
+
+        gate("fail").complete(null);
+
+        awaitSuccess(List.of(last));
+        assertThat(STARTS).containsExactly("fail", "third");
+        assertThat(tasks.find(first.id())).map(DurableTask::state).contains(TaskState.CANCELLED);
+    }
+
+    @Test
+    void invalidOptionsFailAtTheCall() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(
+                        () -> tasks.prepare("flow.plain", "a").replaceWaiting().submit())
+                .withMessageContaining("needs an idempotency key");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> tasks.prepare("flow.plain", "a").priority(1001))
+                .withMessageContaining("between -1000 and 1000");
+    }
+}
