@@ -215,6 +215,32 @@ public @interface HaTask {
     Limit limit() default @Limit;
 
     /**
+     * Names the durable task that runs once when this task has succeeded and all its children have finished. The children are the
+     * durable tasks that this task submits. They form a batch, and start only after this task has succeeded. The named task has no
+     * parameter or one parameter of type {@code BatchResult}. Supports placeholders. By default a task forms no batch.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE, then = "ledger.close")
+     * public void settle() {
+     *     for (int shard = 0; shard &lt; 64; shard++) shards.settle(shard);
+     * }
+     * </pre>
+     */
+    String then() default "";
+
+    /**
+     * Names the durable task that runs when a durable task or a scheduled run has failed and no attempt follows. The named task has one
+     * parameter of type {@code FailedTask}. It is submitted exactly once for each failure, together with the state of the failed task.
+     * Supports placeholders. The default is {@code ha.durable.on-failure}.
+     *
+     * <pre>
+     * &#64;HaTask(delivery = Delivery.DURABLE, onFailure = "alerts.failed")
+     * public void send(long invoiceId) { ... }
+     * </pre>
+     */
+    String onFailure() default "";
+
+    /**
      * Selects the strategy that chooses among the nodes that may execute a direct call. The default is {@code ha.dispatch.balance}.
      * Does not apply to durable tasks, because nodes claim those when they have a free slot.
      *

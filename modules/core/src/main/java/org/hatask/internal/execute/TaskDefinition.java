@@ -33,6 +33,8 @@ import reactor.core.publisher.Mono;
  * @param group the group whose master executes a {@code MASTER} task; empty for the master of the cluster
  * @param requires the labels that a node needs to execute the task
  * @param flow the priority and the limit
+ * @param then the task that runs when this task and its children have finished; null if this task forms no batch
+ * @param onFailure the failure handler that the task itself declares; null if it declares none
  * @param retry the retry settings
  * @param onNodeLoss whether the task runs again after the loss of its node or an interruption by a shutdown or a
  *     demotion
@@ -63,6 +65,8 @@ public record TaskDefinition(
         String group,
         Set<String> requires,
         FlowSettings flow,
+        @Nullable String then,
+        @Nullable String onFailure,
         RetrySettings retry,
         NodeLoss onNodeLoss,
         Duration timeout,
@@ -128,6 +132,8 @@ public record TaskDefinition(
                 group,
                 requires,
                 flow,
+                then,
+                onFailure,
                 retry,
                 onNodeLoss,
                 runLimits.timeout(),

@@ -262,6 +262,8 @@ public final class TaskDefinitionFactory {
                     group,
                     requires(),
                     flowSettings,
+                    taskName(override.then(), annotation.then()),
+                    taskName(override.onFailure(), annotation.onFailure()),
                     retry,
                     or(override.onNodeLoss(), annotation.onNodeLoss()),
                     or(ownTimeout, defaults.timeout()),
@@ -436,6 +438,12 @@ public final class TaskDefinitionFactory {
             Set<String> labels = Labels.parse(declared.stream().map(placeholders));
             check("requires", labels, Labels.areValid(labels), Labels.SYNTAX);
             return labels;
+        }
+
+        /** Returns the name of another task, or null for none. An empty name in the configuration overrides the annotation. */
+        private @Nullable String taskName(@Nullable String configured, String annotated) {
+            String other = configured != null ? configured : placeholders.apply(annotated);
+            return other.isBlank() ? null : other.strip();
         }
 
         private List<String> formerNames() {

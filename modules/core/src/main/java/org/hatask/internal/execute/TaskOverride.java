@@ -28,11 +28,13 @@ public record TaskOverride(
         @Nullable List<String> formerNames,
         @Nullable List<String> requires,
         @Nullable Integer priority,
-        @Nullable LimitProperties limit) {
+        @Nullable LimitProperties limit,
+        @Nullable String then,
+        @Nullable String onFailure) {
 
     /** Overrides nothing. */
-    static final TaskOverride NONE =
-            new TaskOverride(null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+    static final TaskOverride NONE = new TaskOverride(
+            null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
 
     /** The configured attributes of {@link org.hatask.Limit}. A null component is not configured. */
     public record LimitProperties(

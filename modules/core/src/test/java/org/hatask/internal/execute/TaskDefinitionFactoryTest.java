@@ -127,6 +127,8 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
+                null,
+                null,
                 null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
@@ -511,7 +513,22 @@ class TaskDefinitionFactoryTest {
     @Test
     void configurationWinsOverTheAnnotationsBalance() {
         TaskOverride weighted = new TaskOverride(
-                null, null, null, null, null, null, null, Balance.WEIGHTED, null, null, null, null, null, null);
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                Balance.WEIGHTED,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
 
@@ -756,8 +773,8 @@ class TaskDefinitionFactoryTest {
 
     @Test
     void configurationGivesTheTasksOfAGroupBackToTheClustersMaster() {
-        TaskOverride withoutGroup =
-                new TaskOverride(null, "", null, null, null, null, null, null, null, null, null, null, null, null);
+        TaskOverride withoutGroup = new TaskOverride(
+                null, "", null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
                 Tasks.DEFAULTS,

@@ -94,6 +94,8 @@ final class TestTasks {
                     "",
                     Set.of(),
                     FlowSettings.NONE,
+                    null,
+                    null,
                     new RetrySettings(1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of()),
                     NodeLoss.RERUN,
                     Duration.ofMinutes(1),
