@@ -6,10 +6,8 @@ import static org.awaitility.Awaitility.await;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -68,10 +66,7 @@ class DeploymentDayIT extends ProcessTest {
 
     @Test
     void everyPlannedTimeAndEveryTaskFinishesAndNoCallFails() throws Exception {
-        DeskCluster.delete(directory);
-        Files.createDirectories(directory);
-        open(() -> DeskCluster.delete(directory));
-        server = open(DatabaseServer.postgreSql());
+        server = startDatabase(DatabaseKind.POSTGRESQL);
         jdbc = new JdbcTemplate(server.dataSource(""));
         jdbc.execute("CREATE TABLE effect (kind TEXT, id TEXT)");
         inService.addAll(List.of(start(FIRST), start(FIRST)));
@@ -146,24 +141,7 @@ class DeploymentDayIT extends ProcessTest {
     }
 
     private NodeProcess start(List<String> version) throws Exception {
-        List<String> properties = new ArrayList<>(new Database(server.url(), server.user(), "").nodeArguments());
-        properties.addAll(List.of(
-                "--spring.config.name=none", // Ignores the settings of the sample.
-                "--ha.cluster=deployed",
-                "--ha.coordination.type=jdbc",
-                "--ha.jdbc.initialize-schema=always"));
-        properties.addAll(version);
-        NodeProcess node = open(new NodeProcess(
-                "n" + started++,
-                freePorts().node(0),
-                directory,
-                program(DeployedNode.class),
-                properties,
-                new DeskClient(TIMEOUT)));
-        open(() -> System.out.println(node.process().logTail()));
-        node.start();
-        node.awaitReady(TIMEOUT);
-        return node;
+        return startNode("n" + started++, DeployedNode.class, server, version);
     }
 
     private void stop(List<NodeProcess> nodes) {

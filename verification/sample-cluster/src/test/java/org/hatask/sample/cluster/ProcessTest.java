@@ -8,7 +8,10 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +29,8 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.Polling;
 import org.hatask.support.console.Browser;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 import org.hatask.support.process.UnpackedJar;
@@ -119,6 +124,35 @@ abstract class ProcessTest {
                                 properties.stream(), connections.get(i).nodeArguments().stream())
                         .toList()));
         startNodes(Duration.ofSeconds(3));
+    }
+
+    /** Starts a database server, for a test that starts its nodes one by one with {@link #startNode}. */
+    DatabaseServer startDatabase(DatabaseKind kind) throws Exception {
+        emptyDirectory();
+        Files.createDirectories(directory);
+        return open(DatabaseServer.of(kind));
+    }
+
+    /** Starts a node with default settings that keeps all its state in the database, and waits until the node is ready. */
+    NodeProcess startNode(String id, Class<?> main, DatabaseServer server, List<String> moreProperties)
+            throws SQLException {
+        // The sample does not contain the driver of every database.
+        Path driver = location(DriverManager.getDriver(server.url()).getClass());
+        NodeProcess.Program program =
+                new NodeProcess.Program(main.getName(), List.of("-Dloader.path=" + location(main) + "," + driver));
+        List<String> properties = new ArrayList<>(new Database(server.url(), server.user(), "").nodeArguments());
+        properties.addAll(List.of(
+                "--spring.config.name=none", // Ignores the settings of the sample.
+                "--ha.cluster=deployed",
+                "--ha.coordination.type=jdbc",
+                "--ha.jdbc.initialize-schema=always"));
+        properties.addAll(moreProperties);
+        NodeProcess node =
+                open(new NodeProcess(id, freePorts().node(0), directory, program, properties, new DeskClient(TIMEOUT)));
+        open(() -> System.out.println(node.process().logTail()));
+        node.start();
+        node.awaitReady(TIMEOUT);
+        return node;
     }
 
     /** Describes a test application that runs with the libraries of the sample. */
