@@ -37,9 +37,11 @@ import org.springframework.util.ReflectionUtils;
 @HaClusterTest(
         classes = ThrowawayNamesTest.Application.class,
         nodes = 1,
-        properties = "ha.groups.accounts.partitions=4")
+        properties = "ha.groups.accounts.partitions=" + ThrowawayNamesTest.PARTITIONS)
 @Timeout(1800)
 class ThrowawayNamesTest {
+
+    static final int PARTITIONS = 4;
 
     private static final int GENERATIONS = Integer.getInteger("generations", 300);
 
@@ -97,7 +99,9 @@ class ThrowawayNamesTest {
             assertThat(texts).containsKeys("pod-%04d".formatted(GENERATIONS - 1), "ha-task-n1");
             texts.keySet().removeIf(text -> oldNames.entrySet().stream()
                     .noneMatch(old -> text.contains(old.getKey()) || text.contains(old.getValue())));
-            assertThat(texts).isEmpty();
+            // A partition keeps the cause of its current epoch, however old the epoch is.
+            assertThat(texts).hasSizeLessThanOrEqualTo(PARTITIONS);
+            assertThat(texts.values()).allMatch(path -> path.endsWith(".changes.cause"));
         });
     }
 
