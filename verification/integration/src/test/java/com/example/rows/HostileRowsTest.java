@@ -230,7 +230,11 @@ class HostileRowsTest {
         assertThat(classes).hasSizeGreaterThan(20_000);
         assertThat(alone)
                 .containsExactly(
+                        "com.baomidou.mybatisplus.extension.plugins.pagination.Page",
+                        "com.baomidou.mybatisplus.extension.plugins.pagination.PageDTO",
                         "com.fasterxml.jackson.databind.JsonNode",
+                        "com.github.pagehelper.Page",
+                        "org.springframework.core.io.ByteArrayResource",
                         "org.springframework.util.LinkedCaseInsensitiveMap",
                         "tools.jackson.databind.JsonNode");
         assertThat(afterExceptions).isEqualTo(alone);
