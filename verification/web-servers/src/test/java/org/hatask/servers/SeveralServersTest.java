@@ -37,9 +37,8 @@ class SeveralServersTest {
                 .run()) {
             assertThat(output)
                     .contains(
-                            "is never master, because TomcatWebServer has no WebSocket support. Keep only one web server"
-                                    + " on the class path");
-            assertThat(context.getBean(HaCluster.class).isMaster()).isFalse();
+                            "receives no direct calls from other nodes, because TomcatWebServer has no WebSocket support."
+                                    + " Keep only one web server on the class path");
         }
     }
 }
