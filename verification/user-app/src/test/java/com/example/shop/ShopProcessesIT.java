@@ -151,7 +151,10 @@ class ShopProcessesIT {
                 .findFirst();
     }
 
-    /** Returns by id the names of the threads of the engine, the ZooKeeper client and the web server, excluding request threads. */
+    /**
+     * Returns by id the names of the threads of the engine, the ZooKeeper client and the web server. Excludes request threads, and
+     * Tomcat's WebSocket thread, which all runs in the JVM share.
+     */
     private static Map<Long, String> threads(int port) throws IOException {
         URL endpoint =
                 URI.create("http://localhost:" + port + "/actuator/threaddump").toURL();
@@ -159,7 +162,7 @@ class ShopProcessesIT {
         Map<Long, String> names = new TreeMap<>();
         for (JsonNode thread : dump.path("threads")) {
             String name = thread.path("threadName").asText();
-            if (name.matches("ha-.*|Curator-.*|.*-(Event|Send)Thread.*|WebSocket.*|container-.*")) {
+            if (name.matches("ha-.*|Curator-.*|.*-(Event|Send)Thread.*|container-.*")) {
                 names.put(thread.path("threadId").asLong(), name);
             }
         }

@@ -2,7 +2,6 @@ package org.hatask.servers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.hatask.HaCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
