@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the values of a stored task that determine when the task may start, relative to other tasks. Only the priority changes
- * in {@link TaskStore#replace}.
+ * in {@link TaskStore#replace(java.util.List)}.
  *
  * @param key the text of the {@link org.hatask.TaskKey} argument, of any length and with any characters; null if the task has no key
  * @param priority higher starts first; between {@code -MAX_PRIORITY} and {@link #MAX_PRIORITY}

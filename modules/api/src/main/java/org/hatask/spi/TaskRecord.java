@@ -51,6 +51,8 @@ import org.jspecify.annotations.Nullable;
  *     cluster status reports it, and retention does not delete the task
  * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
  * @param flow the key and the priority
+ * @param onFailure an opaque line of text that describes the failure handler, for nodes that do not declare the handler; null if the
+ *     task has none
  */
 public record TaskRecord(
         String id,
@@ -78,7 +80,8 @@ public record TaskRecord(
         @Nullable Instant endedAt,
         @Nullable Instant failedAt,
         @Nullable StoredRecurrence recurrence,
-        TaskFlow flow) {
+        TaskFlow flow,
+        @Nullable String onFailure) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
@@ -169,7 +172,8 @@ public record TaskRecord(
                 null,
                 null,
                 null,
-                TaskFlow.NONE);
+                TaskFlow.NONE,
+                null);
     }
 
     /** Returns the number of the last attempt, or 0 before the first. */
@@ -228,7 +232,7 @@ public record TaskRecord(
      */
     public TaskRecord leasedTo(Lease holder) {
         require(TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(version, TaskState.LEASED, holder, attempts, flow);
+        return with(version, TaskState.LEASED, holder, attempts, flow, onFailure);
     }
 
     /**
@@ -245,17 +249,22 @@ public record TaskRecord(
             // Drops the second attempt, because the first one is always kept.
             newAttempts.remove(1);
         }
-        return with(version, TaskState.RUNNING, lease, newAttempts, flow);
+        return with(version, TaskState.RUNNING, lease, newAttempts, flow, onFailure);
     }
 
     /** Returns the same record with another version. */
     public TaskRecord withVersion(long newVersion) {
-        return with(newVersion, state, lease, attempts, flow);
+        return with(newVersion, state, lease, attempts, flow, onFailure);
     }
 
     /** Returns the same record with another key or priority. */
     public TaskRecord withFlow(TaskFlow newFlow) {
-        return with(version, state, lease, attempts, newFlow);
+        return with(version, state, lease, attempts, newFlow, onFailure);
+    }
+
+    /** Returns the same record with another description of its failure handler, or with null for none. */
+    public TaskRecord withOnFailure(@Nullable String newOnFailure) {
+        return with(version, state, lease, attempts, flow, newOnFailure);
     }
 
     /**
@@ -290,7 +299,8 @@ public record TaskRecord(
                 endedAt,
                 failedAt,
                 recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""),
-                flow.summary());
+                flow.summary(),
+                onFailure);
     }
 
     /** Returns the snapshot of the task that the public API exposes. */
@@ -340,7 +350,8 @@ public record TaskRecord(
             TaskState newState,
             @Nullable Lease newLease,
             List<TaskAttempt> newAttempts,
-            TaskFlow newFlow) {
+            TaskFlow newFlow,
+            @Nullable String newOnFailure) {
         return new TaskRecord(
                 id,
                 newVersion,
@@ -367,6 +378,7 @@ public record TaskRecord(
                 endedAt,
                 failedAt,
                 recurrence,
-                newFlow);
+                newFlow,
+                newOnFailure);
     }
 }

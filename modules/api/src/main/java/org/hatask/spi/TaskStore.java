@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every
  * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
- * see {@link #replace}. Test an implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code
+ * see {@link #replace(List)}. Test an implementation with {@code org.hatask.test.TaskStoreConformanceTest} from {@code
  * ha-store-tests}.
  *
  * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>schedule</em> is a
@@ -179,6 +179,28 @@ public interface TaskStore extends AutoCloseable {
      */
     default void overrideLimit(String name, @Nullable LimitOverride override) {
         throw new UnsupportedOperationException("This task store has no flow control");
+    }
+
+    // Failure handlers
+
+    /**
+     * Returns whether the store keeps {@link TaskRecord#onFailure} and implements {@link #replace(List, Map)}. Otherwise an application
+     * that declares a failure handler fails at startup.
+     */
+    default boolean supportsFailureHandlers() {
+        return false;
+    }
+
+    /**
+     * Works like {@link #replace(List)}, and stores a new task together with some of the changes. The new task is stored if and only if
+     * its change is stored, even if the process dies during the call. Never joins a transaction of the application.
+     *
+     * @param changed records with different ids
+     * @param handlers the new tasks, by the id of the changed task. They have version 0, new ids and no idempotency key, and are stored
+     *     regardless of their size
+     */
+    default List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
+        throw new UnsupportedOperationException("This task store has no failure handlers");
     }
 
     // Operators

@@ -134,7 +134,8 @@ final class SampleRecords {
                 draft.endedAt,
                 draft.failedAt,
                 draft.recurrence,
-                task.flow());
+                task.flow(),
+                task.onFailure());
     }
 
     private static final class Draft {

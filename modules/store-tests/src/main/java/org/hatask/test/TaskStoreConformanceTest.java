@@ -380,6 +380,72 @@ public abstract class TaskStoreConformanceTest {
         assertThat(find(task.id()).lease()).isEqualTo(new Lease("w." + won.indexOf(true), "n" + won.indexOf(true)));
     }
 
+    // Failure handlers
+
+    @Test
+    void theDescriptionOfAFailureHandlerIsKeptAndCanChange() {
+        assumeTrue(store.supportsFailureHandlers());
+        TaskRecord task = submit(task("mail").build(store).withOnFailure("first"));
+        assertThat(store.summaries(List.of(task.id())).get(0).onFailure()).isEqualTo("first");
+
+        register("w.1");
+        TaskRecord claimed = store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"),
+                        Map.of("mail", new ClaimRequest.Claimable(task.signature(), 0, Set.of(), NodeLoss.RERUN)),
+                        Duration.ZERO,
+                        1,
+                        false))
+                .get(0);
+        assertThat(claimed.onFailure()).isEqualTo("first");
+        change(succeeded(change(claimed.withOnFailure("zweiter ä")), store.now(), "1"));
+    }
+
+    @Test
+    void aHandlerIsStoredOnlyWithItsChange() {
+        assumeTrue(store.supportsFailureHandlers());
+        List<TaskRecord> tasks = Stream.generate(() -> start(submit(task("mail").build(store))))
+                .limit(4)
+                .toList();
+        List<TaskRecord> handlers =
+                Stream.generate(() -> task("alert").build(store)).limit(3).toList();
+        change(cancel(tasks.get(1), store.now()));
+
+        List<Boolean> replaced = store.replace(
+                List.of(
+                        SampleRecords.failedForGood(tasks.get(0), store.now()),
+                        SampleRecords.failedForGood(tasks.get(1), store.now()),
+                        SampleRecords.parked(tasks.get(2), store.now(), "unreadable"),
+                        succeeded(tasks.get(3), store.now(), "1")),
+                Map.of(
+                        tasks.get(0).id(),
+                        handlers.get(0),
+                        tasks.get(1).id(),
+                        handlers.get(1),
+                        tasks.get(2).id(),
+                        handlers.get(2)));
+
+        assertThat(replaced).containsExactly(true, false, true, true);
+        assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
+                .containsExactlyInAnyOrder(
+                        handlers.get(0).withVersion(1), handlers.get(2).withVersion(1));
+    }
+
+    @Test
+    void concurrentFailuresOfOneTaskStoreOneHandler() throws Exception {
+        assumeTrue(store.supportsFailureHandlers());
+        TaskRecord task = submit(task("mail").build(store));
+        List<TaskRecord> handlers =
+                Stream.generate(() -> task("alert").build(store)).limit(8).toList();
+
+        List<Boolean> won = inParallel(8, i -> store.replace(
+                        List.of(SampleRecords.expired(task, store.now())), Map.of(task.id(), handlers.get(i)))
+                .get(0));
+
+        assertThat(won).containsOnlyOnce(true);
+        assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
+                .containsExactly(handlers.get(won.indexOf(true)).withVersion(1));
+    }
+
     // Workers
 
     @Test

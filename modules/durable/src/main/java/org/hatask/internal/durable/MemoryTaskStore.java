@@ -4,6 +4,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -126,9 +127,25 @@ public final class MemoryTaskStore implements TaskStore {
 
     @Override
     public List<Boolean> replace(List<TaskRecord> changed) {
-        List<Boolean> replaced;
+        return replace(changed, Map.of());
+    }
+
+    @Override
+    public boolean supportsFailureHandlers() {
+        return true;
+    }
+
+    @Override
+    public List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
+        List<Boolean> replaced = new ArrayList<>();
         synchronized (this) {
-            replaced = changed.stream().map(this::replace).toList();
+            for (TaskRecord task : changed) {
+                boolean isReplaced = replace(task);
+                replaced.add(isReplaced);
+                if (isReplaced && handlers.containsKey(task.id())) {
+                    insertIfAbsent(handlers.get(task.id()));
+                }
+            }
         }
         listeners.forEach(Runnable::run);
         return replaced;

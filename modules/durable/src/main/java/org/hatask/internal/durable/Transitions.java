@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the state machine of a durable task. Each method returns a new record with the version of the given record, so that
- * {@link TaskStore#replace} accepts the new record only if the task has not changed meanwhile. The two transitions that a store makes
+ * {@link TaskStore#replace(java.util.List)} accepts the new record only if the task has not changed meanwhile. The two transitions that a store makes
  * itself are {@link TaskRecord#leasedTo} and {@link TaskRecord#started}.
  *
  * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim makes it LEASED, and the start of an attempt makes it
@@ -568,7 +568,7 @@ public final class Transitions {
             return toRecord(before, before);
         }
 
-        /** Takes the identity from {@code before}, and the arguments and the flow from {@code call}. */
+        /** Takes the identity from {@code before}, and the arguments, the flow and the failure handler from {@code call}. */
         TaskRecord toRecord(TaskRecord before, TaskRecord call) {
             return new TaskRecord(
                     before.id(),
@@ -596,7 +596,8 @@ public final class Transitions {
                     endedAt,
                     failedAt,
                     recurrence == null ? corruptRecurrence : recurrence.toStored(),
-                    call.flow());
+                    call.flow(),
+                    call.onFailure());
         }
     }
 }

@@ -54,7 +54,8 @@ class CorruptRecurrenceTest {
                 null,
                 null,
                 CORRUPT,
-                task.flow());
+                task.flow(),
+                null);
     }
 
     @Test

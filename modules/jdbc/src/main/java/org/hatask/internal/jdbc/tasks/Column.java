@@ -55,6 +55,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("due_at", task -> millis(task.dueAt())),
             number("priority", task -> (long) task.flow().priority()),
             number("expires_at", task -> millis(task.expiresAt())),
+            text("on_failure", TaskRecord::onFailure),
             number("max_attempts", task -> (long) task.maxAttempts()),
             number("attempts_before", task -> (long) task.attemptsBefore()),
             number("failures", task -> (long) task.failures()),

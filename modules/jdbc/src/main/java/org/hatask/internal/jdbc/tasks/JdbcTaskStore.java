@@ -336,7 +336,17 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public List<Boolean> replace(List<TaskRecord> changed) {
-        return updates.replace(changed);
+        return updates.replace(changed, Map.of());
+    }
+
+    @Override
+    public boolean supportsFailureHandlers() {
+        return true;
+    }
+
+    @Override
+    public List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
+        return updates.replace(changed, handlers);
     }
 
     // Workers

@@ -190,7 +190,8 @@ final class TaskRows {
                         KeyText.read(encryptedColumns.read(row, KeyText.COLUMN, withPayloads)),
                         row.getInt("priority"),
                         row.getBoolean("ordered"),
-                        row.getString("predecessor")));
+                        row.getString("predecessor")),
+                row.getString("on_failure"));
     }
 
     private static List<TaskAttempt> attempts(String json) {

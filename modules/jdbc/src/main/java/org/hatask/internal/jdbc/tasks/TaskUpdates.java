@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -81,8 +82,10 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
     /**
      * Writes the tasks, and returns for each task whether the version check passed. A task that is already in the
      * history moves back to the task table.
+     *
+     * @param handlers the tasks to insert with the changes that pass the check, by the id of the changed task
      */
-    List<Boolean> replace(List<TaskRecord> changed) {
+    List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
         if (changed.isEmpty()) {
             return List.of();
         }
@@ -92,7 +95,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
                 .sorted(Comparator.comparing(i -> changed.get(i).id()))
                 .toList();
         List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        List<Boolean> written = writeToTaskTable(sorted);
+        List<Boolean> written = writeToTaskTable(sorted, handlers);
         Boolean[] results = new Boolean[sorted.size()];
         for (int i = 0; i < results.length; i++) {
             // If no row matched, either another node has changed the task, or the task is in the history (for example
@@ -103,20 +106,34 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         return List.of(results);
     }
 
-    private List<Boolean> writeToTaskTable(List<TaskRecord> sorted) {
+    private List<Boolean> writeToTaskTable(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
         // One statement can change a row only once, so the PostgreSQL statements need a batch without repeated ids.
         if (connections.database() == Database.POSTGRESQL && distinctIds(sorted).size() == sorted.size()) {
-            Set<String> written = updateInPostgreSql(sorted);
+            Set<String> written = updateInPostgreSql(sorted, handlers);
             return sorted.stream().map(task -> written.contains(task.id())).toList();
-        } else if (sorted.size() == 1) {
-            return write(sorted, true, session -> List.of(session.update(UPDATE, values(sorted.get(0))) > 0));
         }
-        return write(
-                sorted,
-                false,
-                session -> session.database() == Database.MYSQL
-                        ? lockAndUpdate(session, sorted)
-                        : updateBatch(session, sorted));
+        return write(sorted, sorted.size() == 1 && handlers.isEmpty(), session -> {
+            List<Boolean> written = sorted.size() == 1
+                    ? List.of(session.update(UPDATE, values(sorted.get(0))) > 0)
+                    : session.database() == Database.MYSQL
+                            ? lockAndUpdate(session, sorted)
+                            : updateBatch(session, sorted);
+            insertHandlers(
+                    session,
+                    handlers,
+                    IntStream.range(0, sorted.size()).filter(written::get).mapToObj(i -> sorted.get(i)
+                            .id()));
+            return written;
+        });
+    }
+
+    private void insertHandlers(SqlSession session, Map<String, TaskRecord> handlers, Stream<String> writtenIds)
+            throws SQLException {
+        List<TaskRecord> tasks =
+                writtenIds.map(handlers::get).filter(Objects::nonNull).toList();
+        if (!tasks.isEmpty()) {
+            new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+        }
     }
 
     /** Runs the statements that write the tasks, and inserts the {@linkplain LaneSignals signals} of the tasks in the same transaction. */
@@ -168,28 +185,30 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
      * Updates all open tasks in one statement, and moves all finished tasks to the history in another. Two statements
      * are much cheaper than one statement per task. Returns the ids of the written tasks.
      */
-    private Set<String> updateInPostgreSql(List<TaskRecord> sorted) {
+    private Set<String> updateInPostgreSql(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
         List<TaskRecord> finished = new ArrayList<>();
         List<TaskRecord> open = new ArrayList<>();
         sorted.forEach(task -> (task.state().isFinal() ? finished : open).add(task));
         try {
-            return updateAndFinish(open, finished);
+            return updateAndFinish(open, finished, handlers);
         } catch (TaskStoreException e) {
             // Rethrows the exception, unless the history already has a row with the id of a finished task.
             Set<String> duplicates = quarantine.quarantineDuplicates(() -> distinctIds(finished), e);
             finished.removeIf(task -> duplicates.contains(task.id()));
-            return updateAndFinish(open, finished);
+            return updateAndFinish(open, finished, handlers);
         }
     }
 
-    private Set<String> updateAndFinish(List<TaskRecord> open, List<TaskRecord> finished) {
+    private Set<String> updateAndFinish(
+            List<TaskRecord> open, List<TaskRecord> finished, Map<String, TaskRecord> handlers) {
         SqlCallback<SqlSession, Set<String>> bothStatements = session -> {
             Set<String> written = new HashSet<>(executeWithArrays(session, UPDATE_ALL_IN_POSTGRESQL, open));
             written.addAll(executeWithArrays(session, FINISH_ALL_IN_POSTGRESQL, finished));
+            insertHandlers(session, handlers, written.stream());
             return written;
         };
         List<TaskRecord> all = Stream.concat(open.stream(), finished.stream()).toList();
-        return write(all, finished.isEmpty() || open.isEmpty(), bothStatements);
+        return write(all, handlers.isEmpty() && (finished.isEmpty() || open.isEmpty()), bothStatements);
     }
 
     private List<String> executeWithArrays(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {

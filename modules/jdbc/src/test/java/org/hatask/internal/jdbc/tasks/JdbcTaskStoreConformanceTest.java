@@ -16,6 +16,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.concurrent.ConcurrentHashMap;
@@ -152,6 +153,20 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void closePool() {
         opened.forEach(JdbcTaskStore::close);
         pool.close();
+    }
+
+    @Test
+    void aFailureIsNotStoredIfItsHandlerCannotBeInserted() {
+        JdbcTaskStore store = open(dataSource(), settings());
+        TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
+        TaskRecord handler = task("alert").build(store);
+        store.submit(List.of(handler));
+
+        assertThatThrownBy(() ->
+                        store.replace(List.of(Transitions.markExpired(task, store.now())), Map.of(task.id(), handler)))
+                .isInstanceOf(TaskStoreException.class);
+
+        assertThat(store.find(List.of(task.id()))).containsExactly(task);
     }
 
     @Test
