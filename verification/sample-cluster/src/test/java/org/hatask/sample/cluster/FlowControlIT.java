@@ -16,7 +16,9 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
  * Three processes with default settings execute limited and ordered tasks while the master is killed, the next master is frozen beyond
@@ -69,7 +71,7 @@ class FlowControlIT extends ProcessTest {
 
     private void prove(DatabaseKind kind) throws Exception {
         server = startDatabase(kind);
-        createTables();
+        createTables(kind);
         for (int i = 0; i < 3; i++) {
             addNode();
         }
@@ -100,8 +102,11 @@ class FlowControlIT extends ProcessTest {
         assertThatNoSlotLeaked();
     }
 
-    private void createTables() {
+    private void createTables(DatabaseKind kind) {
         jdbc = new JdbcTemplate(server.dataSource(""));
+        String fence =
+                "org/hatask/fence/schema-%s.sql".formatted(kind == DatabaseKind.POSTGRESQL ? "postgresql" : "mysql");
+        new ResourceDatabasePopulator(new ClassPathResource(fence)).execute(server.dataSource(""));
         jdbc.execute("CREATE TABLE journal (id VARCHAR(100) PRIMARY KEY, kind VARCHAR(20), task_key VARCHAR(20),"
                 + " number INT, node VARCHAR(20), started BIGINT, ended BIGINT)");
         jdbc.execute("CREATE TABLE ledger (id SERIAL PRIMARY KEY, account VARCHAR(20), number INT, node VARCHAR(20))");
