@@ -59,6 +59,24 @@ public interface HaTasks {
      */
     List<DurableTask> submitAll(Collection<TaskSubmission> submissions);
 
+    /**
+     * Submits a batch. The durable tasks that {@code submissions} submits on the current thread are the children. They start after
+     * {@code submissions} has returned and, in an open transaction, only if that commits. If {@code submissions} throws, no child starts.
+     * Needs the {@code jdbc} or {@code memory} task store.
+     *
+     * <p>A child cannot have an idempotency key, and its result cannot be awaited inside {@code submissions}. Its delay and its time to
+     * live count from its release.
+     *
+     * @param then the name of the durable task that runs when all children have finished; its parameter is a {@link BatchResult}
+     * @return the id of the batch
+     * @throws IllegalArgumentException if this node has no such task, or the task store does not support batches
+     * @throws IllegalStateException if the current thread already submits the children of a batch
+     */
+    String batch(String then, Runnable submissions);
+
+    /** Returns the batch with this id, or an empty value if the batch does not exist or was deleted after its retention period. */
+    Optional<BatchStatus> findBatch(String batchId);
+
     /** Returns the task with this id, or an empty value if the task does not exist or was deleted after its retention period. */
     Optional<DurableTask> find(String taskId);
 

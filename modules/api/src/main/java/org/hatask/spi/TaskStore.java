@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.hatask.BatchState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -203,6 +204,88 @@ public interface TaskStore extends AutoCloseable {
         throw new UnsupportedOperationException("This task store has no failure handlers");
     }
 
+    // Batches
+
+    /**
+     * Returns whether the store implements the methods for batches. The engine calls them only then. Otherwise an application that
+     * declares a {@code then} task fails at startup.
+     */
+    default boolean supportsBatches() {
+        return false;
+    }
+
+    /**
+     * Makes all writes of the change or none. The writes are made only if the stored batch has the version of {@link BatchChange#batch},
+     * or if that version is 0 and no batch has the id. The stored version is then one higher. Never joins the application's transaction.
+     *
+     * @return whether the writes were made
+     */
+    default boolean changeBatch(BatchChange change) {
+        throw new UnsupportedOperationException("This task store has no batches");
+    }
+
+    /**
+     * Inserts a batch with version 1. Joins a transaction as {@link #submit} does.
+     *
+     * @param batch a record with version 0 and a new id
+     */
+    default void submitBatch(BatchRecord batch) {
+        changeBatch(BatchChange.of(batch));
+    }
+
+    /** Deletes the batch if the stored version equals that of the given record. The engine has deleted its chunks and tasks before. */
+    default void deleteBatch(BatchRecord batch) {}
+
+    /** Returns the batches with these ids, in any order. Unknown ids are left out. */
+    default List<BatchRecord> findBatches(Collection<String> ids) {
+        return List.of();
+    }
+
+    /**
+     * Returns the batches with the earliest {@link BatchRecord#checkAt}, the earliest first. Every node calls this once a second. Batches
+     * that cannot be read must not keep later batches out of the result.
+     *
+     * @param until the latest {@code checkAt} to return
+     */
+    default List<BatchRecord> dueBatches(Instant until, int atMost) {
+        return List.of();
+    }
+
+    /**
+     * Returns one page of batches, in descending order of {@link BatchRecord#createdAt} and then of the id.
+     *
+     * @param states the states to select, or an empty set for all states
+     * @param after the creation time and the id of the last batch on the previous page, or null for the first page
+     */
+    default List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        return List.of();
+    }
+
+    /**
+     * Counts the batches with this {@link BatchRecord#owner} by state, exactly and without zeros. An owner has at most 5,000 batches. A
+     * batch that this node only cannot decrypt counts with its state, and a corrupt batch counts as FAILED.
+     */
+    default Map<BatchState, Integer> countBatches(String owner) {
+        return Map.of();
+    }
+
+    /** Returns the text of a {@linkplain BatchChange chunk}, or an empty value if the chunk does not exist or cannot be read. */
+    default Optional<String> chunk(String batchId, int number) {
+        return Optional.empty();
+    }
+
+    /**
+     * Counts the tasks whose ids are those of the {@linkplain BatchIds#child children} in a range of at most 5,000 indexes. Each task must
+     * be counted exactly once, even while it changes. A task that this node only cannot decrypt counts with its state. A task that is
+     * known to be corrupt is not counted, and the engine regards it as failed.
+     *
+     * @param from the first index
+     * @param to the index after the last one
+     */
+    default ChildCounts countChildren(String batchId, int from, int to) {
+        throw new UnsupportedOperationException("This task store has no batches");
+    }
+
     // Operators
 
     /** Stops all claims of tasks with this name. Does nothing if the name is already paused. */
@@ -248,7 +331,8 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
-     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay.
+     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay, and so do the {@linkplain BatchIds#batchOf members of a batch},
+     * which only {@link #changeBatch} deletes.
      *
      * @return the number of deleted tasks
      */

@@ -37,6 +37,7 @@ final class DurableRuntime {
     final DeclaredSchedules declaredSchedules;
     final BacklogMonitor backlog;
     final ClusterLimits limits;
+    final Batches batches = new Batches();
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");

@@ -15,6 +15,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.hatask.BatchStatus;
 import org.hatask.DurableTask;
 import org.hatask.HaException;
 import org.hatask.HaTasks;
@@ -456,6 +457,17 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         requireArgument(submission, "submission");
         throw new IllegalArgumentException("A submission must be created by HaTasks.prepare(…), but this one is a "
                 + submission.getClass().getName() + ".");
+    }
+
+    @Override
+    public String batch(String then, Runnable submissions) {
+        throw new UnsupportedOperationException("Batches are not available yet");
+    }
+
+    @Override
+    public Optional<BatchStatus> findBatch(String batchId) {
+        requireArgument(batchId, "id of the batch");
+        return manager.batches().find(batchId);
     }
 
     @Override

@@ -14,6 +14,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.hatask.BatchState;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.BatchRecord;
+import org.hatask.spi.ChildCounts;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.LimitOverride;
@@ -34,6 +39,7 @@ public final class MemoryTaskStore implements TaskStore {
     private final PayloadLimit limit;
     private final Map<String, TaskRecord> tasks = new HashMap<>();
     private final TaskIndex index = new TaskIndex();
+    private final MemoryBatches batches = new MemoryBatches();
     private final MemoryLanes lanes = new MemoryLanes();
     private final ClaimDispatcher claims = new ClaimDispatcher(
             request -> lanes.dueQueues(request, this.pausedNames, now()), this::claimPlain, this::claimControlled);
@@ -266,6 +272,80 @@ public final class MemoryTaskStore implements TaskStore {
     }
 
     @Override
+    public boolean supportsBatches() {
+        return true;
+    }
+
+    @Override
+    public boolean changeBatch(BatchChange change) {
+        synchronized (this) {
+            if (!batches.replace(change)) {
+                return false;
+            }
+            change.submitted().forEach(this::insertIfAbsent);
+            change.replaced().forEach(this::replace);
+            delete(find(change.deletedTasks()).stream()
+                    .filter(task -> task.state().isFinal())
+                    .toList());
+        }
+        if (!change.submitted().isEmpty() || !change.replaced().isEmpty()) {
+            listeners.forEach(Runnable::run);
+        }
+        return true;
+    }
+
+    @Override
+    public synchronized void deleteBatch(BatchRecord batch) {
+        batches.delete(batch);
+    }
+
+    @Override
+    public synchronized List<BatchRecord> findBatches(Collection<String> ids) {
+        return batches.find(ids);
+    }
+
+    @Override
+    public synchronized List<BatchRecord> dueBatches(Instant until, int atMost) {
+        return batches.due(until, atMost);
+    }
+
+    @Override
+    public synchronized List<BatchRecord> listBatches(
+            Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        return batches.list(states, after, atMost);
+    }
+
+    @Override
+    public synchronized Map<BatchState, Integer> countBatches(String owner) {
+        return batches.count(owner);
+    }
+
+    @Override
+    public synchronized Optional<String> chunk(String batchId, int number) {
+        return batches.chunk(batchId, number);
+    }
+
+    @Override
+    public synchronized ChildCounts countChildren(String batchId, int from, int to) {
+        int open = 0;
+        int succeeded = 0;
+        int cancelled = 0;
+        int unresolved = 0;
+        for (int i = from; i < to; i++) {
+            TaskRecord child = tasks.get(BatchIds.child(batchId, i));
+            if (child != null) {
+                switch (child.state()) {
+                    case SUCCEEDED -> succeeded++;
+                    case CANCELLED -> cancelled++;
+                    case FAILED, PARKED -> unresolved += child.failedAt() == null ? 0 : 1;
+                    default -> open++;
+                }
+            }
+        }
+        return new ChildCounts(open, succeeded, cancelled, unresolved);
+    }
+
+    @Override
     public synchronized void pause(String task) {
         pausedNames.add(task);
     }
@@ -316,15 +396,19 @@ public final class MemoryTaskStore implements TaskStore {
     @Override
     public synchronized int prune(Instant endedBefore, int atMost) {
         List<TaskRecord> prunedTasks = index.finishedBefore(endedBefore, atMost);
-        for (TaskRecord task : prunedTasks) {
+        delete(prunedTasks);
+        return prunedTasks.size();
+    }
+
+    private void delete(List<TaskRecord> finished) {
+        for (TaskRecord task : finished) {
             tasks.remove(task.id());
             index.remove(task);
             if (task.key() != null) {
                 idByIdempotencyKey.remove(keyOf(task.task(), task.key()), task.id());
             }
         }
-        lanes.prune(prunedTasks, now());
-        return prunedTasks.size();
+        lanes.prune(finished, now());
     }
 
     @Override

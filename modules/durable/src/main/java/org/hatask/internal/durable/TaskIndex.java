@@ -17,6 +17,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
+import org.hatask.spi.BatchIds;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.TaskCounts;
@@ -37,7 +38,7 @@ final class TaskIndex {
      */
     private static final int MAX_SKIPPED = 1000;
 
-    private static final Comparator<Position> BY_TIME =
+    static final Comparator<Position> BY_TIME =
             Comparator.comparing(Position::submittedAt).thenComparing(Position::id);
 
     private record StateKey(String task, TaskState state, boolean schedules) {}
@@ -79,7 +80,9 @@ final class TaskIndex {
             if (task.latestStart() != null) {
                 update.apply(waitingByExpiry, new Position(task.latestStart(), task.id()));
             }
-        } else if (task.endedAt() != null && task.failedAt() == null) {
+        } else if (task.endedAt() != null
+                && task.failedAt() == null
+                && BatchIds.batchOf(task.id()).isEmpty()) {
             update.apply(finishedByTime, new Position(task.endedAt(), task.id()));
         }
     }

@@ -251,6 +251,15 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /**
+     * Returns the batches of the cluster.
+     *
+     * @throws HaException if the manager is not running
+     */
+    public Batches batches() {
+        return runtime.orElseThrow(() -> new HaException(notRunningReason())).batches;
+    }
+
+    /**
      * Cancels the task.
      *
      * @return the changed task; empty if the task does not exist, or has finished and has no unresolved failure
