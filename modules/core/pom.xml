@@ -122,11 +122,6 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>org.springframework</groupId>
-          <artifactId>spring-jms</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>com.zaxxer</groupId>
           <artifactId>HikariCP</artifactId>
           <scope>test</scope>

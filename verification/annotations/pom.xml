@@ -21,6 +21,7 @@
   <properties>
     <spring-modulith.version>1.4.13</spring-modulith.version>
     <shedlock.version>6.10.0</shedlock.version>
+    <qpid.version>9.2.1</qpid.version>
   </properties>
 
   <dependencies>
@@ -77,6 +78,34 @@
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-provider-inmemory</artifactId>
       <version>${shedlock.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-artemis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.qpid</groupId>
+      <artifactId>qpid-broker-core</artifactId>
+      <version>${qpid.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.qpid</groupId>
+      <artifactId>qpid-broker-plugins-amqp-0-8-protocol</artifactId>
+      <version>${qpid.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.qpid</groupId>
+      <artifactId>qpid-broker-plugins-memory-store</artifactId>
+      <version>${qpid.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -16,9 +16,10 @@ import java.lang.annotation.Target;
  * class FeedPoller implements SmartLifecycle { ... }
  * </pre>
  *
- * <p>The bean's {@code Lifecycle}, {@code @Scheduled} methods and listeners run only while this node holds the mastership, and can start
- * and stop any number of times. In a hand-over, the bean has stopped before it starts on the next master. A bean that fails to start, or
- * stops by itself, is restarted; after three failures in a row another node takes over. {@link TaskContext#current()} gives the epoch.
+ * <p>The bean's {@code Lifecycle}, {@code @Scheduled} methods, event listeners and Kafka, JMS or RabbitMQ listeners run only while this
+ * node holds the mastership, and can start and stop any number of times. In a hand-over, the bean has stopped before it starts on the next
+ * master. A bean that fails to start, or stops by itself, is restarted; after three failures in a row another node takes over.
+ * {@link TaskContext#current()} gives the epoch.
  * {@link HaTask} methods run where their own role and group say. In a {@code Lifecycle} bean, they must have the role {@link Role#MASTER}
  * and the bean's group.
  *

@@ -37,10 +37,10 @@ class ImageBuildTest {
     static Path directory;
 
     private static Path home;
-    /** The AOT hints of spring-jms need the JMS API, which the test class path lacks. Hibernate would open the database. */
+    /** Hibernate would open the database. */
     private static String classPath = Stream.of(
                     System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(entry -> !entry.contains("spring-jms") && !entry.contains("hibernate-core"))
+            .filter(entry -> !entry.contains("hibernate-core"))
             .collect(Collectors.joining(File.pathSeparator));
 
     private static int runs;

@@ -7,10 +7,12 @@ import org.hatask.internal.component.ComponentMonitor;
 import org.hatask.internal.component.ComponentScanner;
 import org.hatask.internal.component.MarkedBeans;
 import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.component.MessageListeners;
 import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -25,6 +27,11 @@ class HaComponentConfiguration {
     @Bean
     static MarkedBeans haMarkedBeans(ConfigurableListableBeanFactory beans) {
         return new MarkedBeans(beans);
+    }
+
+    @Bean
+    static MessageListeners haMessageListeners(ConfigurableListableBeanFactory beans, MarkedBeans marked) {
+        return new MessageListeners((AbstractBeanFactory) beans, marked);
     }
 
     @Bean

@@ -53,6 +53,7 @@ import org.springframework.util.ClassUtils;
         classes = AnnotatedApplication.class,
         properties = {
             "ha.task-store.type=jdbc",
+            "spring.artemis.mode=native",
             "spring.modulith.events.jdbc.schema-initialization.enabled=true",
             "resilience4j.retry.instances.quick.wait-duration=1ms",
             "resilience4j.timelimiter.instances.time.timeout-duration=50ms"

@@ -60,6 +60,7 @@ import reactor.core.scheduler.Schedulers;
         classes = DurableEventListenerTest.Shop.class,
         properties = {
             "ha.task-store.type=jdbc",
+            "spring.artemis.mode=native",
             "spring.autoconfigure.exclude=org.springframework.modulith.events.config.EventPublicationAutoConfiguration,"
                     + "org.springframework.modulith.events.jdbc.JdbcEventPublicationAutoConfiguration,"
                     + "org.springframework.modulith.events.config.EventExternalizationAutoConfiguration"

@@ -63,23 +63,9 @@ public abstract class SampleContext {
     // Minimal declarations for libraries that are not on the class path of these tests.
 
     public @interface KafkaListener {
-        String id();
-
         String[] topics();
 
-        String autoStartup();
-    }
-
-    public interface ListenerContainer {
-        void start();
-
-        void stop();
-
-        boolean isRunning();
-    }
-
-    public interface KafkaListenerEndpointRegistry {
-        ListenerContainer getListenerContainer(String id);
+        String groupId();
     }
 
     public @interface SchedulerLock {

@@ -74,19 +74,26 @@ public final class MarkedBeans implements BeanPostProcessor {
         return ScopedProxyUtils.isScopedTarget(name) ? ScopedProxyUtils.getOriginalBeanName(name) : name;
     }
 
+    /** Returns the annotation of a bean that is being initialized, or null. */
+    @Nullable
+    MasterOnly annotation(Object bean, String name) {
+        if (!beans.containsBeanDefinition(name) || bean instanceof AopInfrastructureBean) {
+            return null;
+        }
+        Method factory = ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod();
+        MasterOnly found =
+                factory == null ? null : AnnotatedElementUtils.findMergedAnnotation(factory, MasterOnly.class);
+        return found != null
+                ? found
+                : AnnotatedElementUtils.findMergedAnnotation(AopUtils.getTargetClass(bean), MasterOnly.class);
+    }
+
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        if (beans.containsBeanDefinition(name) && !(bean instanceof AopInfrastructureBean)) {
-            Method factory = ((RootBeanDefinition) beans.getMergedBeanDefinition(name)).getResolvedFactoryMethod();
-            MasterOnly found =
-                    factory == null ? null : AnnotatedElementUtils.findMergedAnnotation(factory, MasterOnly.class);
-            if (found == null) {
-                found = AnnotatedElementUtils.findMergedAnnotation(AopUtils.getTargetClass(bean), MasterOnly.class);
-            }
-            if (found != null) {
-                created.put(name, found);
-                schedules.install((AbstractBeanFactory) beans);
-            }
+        MasterOnly found = annotation(bean, name);
+        if (found != null) {
+            created.put(name, found);
+            schedules.install((AbstractBeanFactory) beans);
         }
         return bean;
     }

@@ -1,13 +1,10 @@
 package org.hatask.internal.component;
 
-import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -70,11 +67,7 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "org.springframework.boot.context.properties.ConfigurationProperties",
             "holds configuration properties, which every node needs");
 
-    private static final Set<String> LISTENER_ANNOTATIONS = Set.of(
-            "org.springframework.jms.annotation.JmsListener",
-            "org.springframework.kafka.annotation.KafkaListener",
-            "org.springframework.amqp.rabbit.annotation.RabbitListener",
-            "org.springframework.pulsar.annotation.PulsarListener");
+    private static final String PULSAR_LISTENER = "org.springframework.pulsar.annotation.PulsarListener";
 
     /**
      * Validates a marked bean.
@@ -118,7 +111,7 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             }
         });
         checkDeclaresNoBeans(name, type);
-        checkNoListeners(name, type);
+        checkNoPulsarListeners(name, type);
         checkEventListeners(name, type);
     }
 
@@ -175,30 +168,17 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         }
     }
 
-    private static void checkNoListeners(String name, Class<?> type) {
-        Set<String> found = new TreeSet<>();
+    /** {@link MessageListeners} supports the other messaging libraries. */
+    private static void checkNoPulsarListeners(String name, Class<?> type) {
         ReflectionUtils.doWithMethods(type, method -> {
-            if (isListener(method)) {
-                found.add(method.getName());
+            if (MergedAnnotations.from(method).isPresent(PULSAR_LISTENER)) {
+                throw invalid(
+                        name,
+                        type,
+                        "has the @PulsarListener " + method.getName() + ", which would receive messages on every node",
+                        "Declare the listener container as a bean, and mark that bean with @MasterOnly.");
             }
         });
-        if (!found.isEmpty()) {
-            throw invalid(
-                    name,
-                    type,
-                    "has the message listeners " + found
-                            + ". The messaging library manages their containers, and would keep delivering messages after"
-                            + " a demotion",
-                    "Move the listener method to a bean without @MasterOnly, give the listener an id, and"
-                            + " disable its automatic startup. Then start and stop its container from a SmartLifecycle"
-                            + " with @MasterOnly. See docs/cold-standby.md for an example.");
-        }
-    }
-
-    private static boolean isListener(Method method) {
-        return Arrays.stream(method.getAnnotations())
-                .map(Annotation::annotationType)
-                .anyMatch(type -> LISTENER_ANNOTATIONS.contains(type.getName()));
     }
 
     private static boolean isOfType(Class<?> type, String name) {

@@ -45,7 +45,6 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.context.support.SimpleThreadScope;
-import org.springframework.jms.annotation.JmsListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
@@ -293,12 +292,6 @@ class HaStandbyAutoConfigurationTest {
     }
 
     @MasterOnly
-    static class Receiver {
-        @JmsListener(destination = "orders")
-        void receive(String order) {}
-    }
-
-    @MasterOnly
     abstract static class Smart implements SmartApplicationListener {}
 
     @MasterOnly
@@ -307,7 +300,6 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void unsupportedMasterOnlyBeansFailStartupWithARemedy() {
         Map<Class<?>, String> refused = Map.of(
-                Receiver.class, "[receive]",
                 Processor.class, "Spring infrastructure",
                 Config.class, "Spring infrastructure",
                 Props.class, "configuration",
