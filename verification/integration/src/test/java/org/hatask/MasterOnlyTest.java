@@ -12,6 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.component.ComponentMonitor;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.LivenessState;
@@ -40,7 +44,10 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests {@link MasterOnly} beans in a cluster with an elected master. */
-@HaClusterTest(nodes = 0, classes = MasterOnlyTest.Application.class)
+@HaClusterTest(
+        nodes = 0,
+        classes = MasterOnlyTest.Application.class,
+        properties = "management.endpoints.web.exposure.include=ha")
 @Timeout(180)
 class MasterOnlyTest {
 
@@ -171,6 +178,7 @@ class MasterOnlyTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
+    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     static class Application {
 
         @Value("${ha.node.id}")
@@ -226,6 +234,15 @@ class MasterOnlyTest {
     private static ComponentStatus status(HaTestNode node, String name) {
         return node.bean(MasterComponents.class).statuses().stream()
                 .filter(status -> status.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the state and the node of a bean, as the endpoint of the given node shows them. */
+    private static String shown(HaTestNode node, String name) {
+        return node.bean(HaEndpoint.class).report().components().stream()
+                .filter(component -> component.name().equals(name))
+                .map(component -> component.state() + " on " + component.node())
                 .findFirst()
                 .orElseThrow();
     }
@@ -307,6 +324,8 @@ class MasterOnlyTest {
         awaitLog("start news n2");
         assertThat(LOG).containsSubsequence("stop news n1", "start news n2").containsOnlyOnce("start prices n1");
         assertThat(n2.bean(Prices.class).quote()).isEqualTo("prices n1 true");
+        await().atMost(Duration.ofSeconds(60)).until(() -> shown(n1, "news"), "RUNNING on n2"::equals);
+        await().atMost(Duration.ofSeconds(60)).until(() -> shown(n2, "feed"), "RUNNING on n1"::equals);
     }
 
     @Proof
@@ -406,7 +425,7 @@ class MasterOnlyTest {
         awaitLog("start extra n2");
 
         HaTestNode n3 = cluster.add("n3", "prices=true", "prices.group=");
-        assertThat(status(n3, "prices").problem()).contains("runs nowhere", "n1");
+        assertThat(shown(n3, "prices")).isEqualTo("MISSING on n1");
     }
 
     @Proof

@@ -16,6 +16,7 @@ import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.MasterElection;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskExecutor;
@@ -123,6 +124,7 @@ public class HaEndpointAutoConfiguration {
             Reachability reachability,
             NodeHealth health,
             RecentEvents events,
+            MasterComponents components,
             ObjectProvider<ColdStandby> standby,
             TaskManager durable,
             Supervisor supervisor) {
@@ -139,6 +141,7 @@ public class HaEndpointAutoConfiguration {
                 reachability,
                 health,
                 events,
+                components,
                 status(standby),
                 durable::status,
                 supervisor,

@@ -73,9 +73,9 @@ public class HaEndpoint {
             return durable.limits().overview();
         }
         if (section.equals("status")) {
-            return status(reporter.status());
+            return status(reporter.statusWithComponents());
         }
-        boolean needsStatistics = section.equals("members") || section.equals("tasks");
+        boolean needsStatistics = section.equals("members") || section.equals("tasks") || section.equals("components");
         HaReport report = needsStatistics ? reporter.report() : reporter.report(ClusterStatistics.NONE);
         return switch (section) {
             case "cluster", "topology" -> Map.of("cluster", report.cluster(), "topology", report.topology());
@@ -84,6 +84,7 @@ public class HaEndpoint {
             case "master" -> report.master();
             case "members" -> Map.of("members", report.members(), "departed", report.departed());
             case "groups" -> report.groups().isEmpty() ? null : Map.of("groups", report.groups());
+            case "components" -> Map.of("components", report.components());
             case "tasks" -> Map.of("tasks", report.tasks(), "totals", report.totals(), "blocked", report.blocked());
             case "failureDetection" -> report.failureDetection();
             case "coordination" -> report.coordination();

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  *     the last known master reports that its lease has expired
  * @param members all members
  * @param groups the groups with their own masters; omitted if empty
+ * @param components the {@code @MasterOnly} beans of all members; omitted if empty
  * @param departed the nodes that this node saw leave within the last hour and that were neither replaced nor dismissed
  * @param totals the totals of all members that have responded recently
  * @param tasks the tasks of this node, with the statistics of those members
@@ -65,6 +66,7 @@ public record HaReport(
         @Nullable Masterless masterless,
         List<MemberInfo> members,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<GroupInfo> groups,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<ComponentInfo> components,
         List<DepartureInfo> departed,
         CallTotals totals,
         List<TaskReport> tasks,
@@ -261,6 +263,28 @@ public record HaReport(
             long epoch,
             Instant since,
             String cause) {}
+
+    /**
+     * A {@code @MasterOnly} bean.
+     *
+     * @param name the bean name
+     * @param group the group whose master runs the bean; null for the master of the cluster
+     * @param node the id of that master, or null
+     * @param state the bean's state on that node: {@code STANDBY}, {@code STARTING}, {@code RUNNING}, {@code STOPPING},
+     *     {@code FAILED} or {@code STUCK}. Otherwise {@code NO_MASTER}, {@code MISSING} if the node has no such bean, or
+     *     {@code UNKNOWN} if the node has not responded
+     * @param epoch the epoch of that master, or null
+     * @param since the start of the state; for {@code UNKNOWN}, the start of the mastership
+     * @param problems the last failure on each node where the bean has not run since, by node id
+     */
+    public record ComponentInfo(
+            String name,
+            @Nullable String group,
+            @Nullable String node,
+            String state,
+            @Nullable Long epoch,
+            Instant since,
+            Map<String, String> problems) {}
 
     /**
      * A node that has left the cluster.

@@ -21,6 +21,7 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.dispatch.MissingLinks;
@@ -57,6 +58,7 @@ public final class HaReporter {
     private final StatisticsPoller poller;
     private final ConcernTimestamps concernTimestamps = new ConcernTimestamps();
     private final RecentEvents events;
+    private final MasterComponents components;
     private final Supervisor supervisor;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
@@ -75,6 +77,7 @@ public final class HaReporter {
             Reachability reachability,
             NodeHealth health,
             RecentEvents events,
+            MasterComponents components,
             Supplier<@Nullable StandbyStatus> standby,
             Supplier<@Nullable DurableStatus> durable,
             Supervisor supervisor,
@@ -92,6 +95,7 @@ public final class HaReporter {
         this.members = new MemberReporter(registry, transport, health);
         this.poller = new StatisticsPoller(transport::poll, System::nanoTime);
         this.events = events;
+        this.components = components;
         this.standby = standby;
         this.durable = durable;
         this.supervisor = supervisor;
@@ -104,7 +108,13 @@ public final class HaReporter {
     }
 
     private NodeStatistics ownStatistics() {
-        return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor);
+        return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor, ownComponents());
+    }
+
+    private List<NodeStatistics.ComponentOnNode> ownComponents() {
+        return components.statuses().stream()
+                .map(NodeStatistics.ComponentOnNode::of)
+                .toList();
     }
 
     /** Returns the report with the statistics of all nodes. Waits up to one second for their responses. */
@@ -133,6 +143,7 @@ public final class HaReporter {
                 input.masterless(),
                 input.members(),
                 input.groups(),
+                new ComponentReporter(input).components(),
                 input.departed(),
                 statistics.totals(),
                 registry.get().all().stream()
@@ -146,6 +157,11 @@ public final class HaReporter {
                 view.commands().actions(),
                 events.events(),
                 input.standby());
+    }
+
+    /** Evaluates the cluster status. Polls the other nodes if there are components, whose state only their node has. */
+    HaReport.ClusterStatus statusWithComponents() {
+        return components.statuses().isEmpty() ? status() : report().status();
     }
 
     /** Evaluates the cluster status without polling other nodes. */
@@ -167,6 +183,11 @@ public final class HaReporter {
             ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
         List<HaReport.DepartureInfo> departed = events.departed();
         List<HaReport.GroupInfo> groups = new GroupReporter(view, departed).groups();
+        Map<String, List<NodeStatistics.ComponentOnNode>> componentsByNode = new HashMap<>();
+        view.members()
+                .forEach(node -> componentsByNode.put(node.id(), NodeStatistics.ComponentOnNode.declaredBy(node)));
+        statistics.nodes().forEach((id, node) -> componentsByNode.put(id, node.components()));
+        componentsByNode.put(self.id(), ownComponents());
         return new StatusEvaluator.StatusInput(
                 clock.instant(),
                 self,
@@ -179,6 +200,7 @@ public final class HaReporter {
                 coordination(),
                 failureDetection(),
                 standby.get(),
+                componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),
                 missingLabels(view),

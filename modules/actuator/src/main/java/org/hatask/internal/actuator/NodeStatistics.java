@@ -1,10 +1,14 @@
 package org.hatask.internal.actuator;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.component.ComponentStatus;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.execute.TaskDefinition;
@@ -18,18 +22,64 @@ import org.jspecify.annotations.Nullable;
  * @param queued the attempts that are waiting for a thread
  * @param tasks the statistics by name of the tasks that the node has called or executed
  * @param blocked the node's calls that are waiting for a node that may execute them, such as a new master
+ * @param components the states of the node's {@code @MasterOnly} beans
  */
-record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<HaReport.BlockedCallsInfo> blocked) {
+record NodeStatistics(
+        int queued,
+        Map<String, HaReport.TaskOnNode> tasks,
+        List<HaReport.BlockedCallsInfo> blocked,
+        List<ComponentOnNode> components) {
+
+    /** A {@link ComponentStatus} on the wire. The state is text, because a newer node may have further states. */
+    record ComponentOnNode(
+            String name,
+            String group,
+            String state,
+            long sinceMillis,
+            @Nullable String problem) {
+
+        ComponentOnNode {
+            Objects.requireNonNull(name);
+            Objects.requireNonNull(group);
+            Objects.requireNonNull(state);
+        }
+
+        static ComponentOnNode of(ComponentStatus status) {
+            return new ComponentOnNode(
+                    status.name(),
+                    status.group(),
+                    status.state().name(),
+                    status.since().toEpochMilli(),
+                    status.problem());
+        }
+
+        /** Returns the components in the member record of a node, which has no states. */
+        static List<ComponentOnNode> declaredBy(Node node) {
+            return node.components().groups().entrySet().stream()
+                    .map(bean -> new ComponentOnNode(bean.getKey(), bean.getValue(), "UNKNOWN", 0, null))
+                    .toList();
+        }
+
+        Instant since() {
+            return Instant.ofEpochMilli(sinceMillis);
+        }
+    }
 
     NodeStatistics {
         tasks = Map.copyOf(tasks);
         blocked = List.copyOf(blocked);
+        components = components == null ? List.of() : List.copyOf(components);
         if (!tasks.values().stream().allMatch(task -> task.perSecond() >= 0 && task.perSecond() <= task.calls())) {
             throw new IllegalArgumentException("The call rate of a task must be between 0 and its number of calls");
         }
     }
 
-    static NodeStatistics of(String node, TaskRegistry registry, Dispatcher dispatcher, TaskExecutor executor) {
+    static NodeStatistics of(
+            String node,
+            TaskRegistry registry,
+            Dispatcher dispatcher,
+            TaskExecutor executor,
+            List<ComponentOnNode> components) {
         Map<String, HaReport.TaskOnNode> tasks = new HashMap<>();
         List<HaReport.BlockedCallsInfo> blocked = new ArrayList<>();
         for (TaskDefinition task : registry.all()) {
@@ -54,7 +104,7 @@ record NodeStatistics(int queued, Map<String, HaReport.TaskOnNode> tasks, List<H
                         task.name(), node, waiting.calls(), waiting.longest().toMillis(), waiting.reason()));
             }
         }
-        return new NodeStatistics(executor.queued(), tasks, blocked);
+        return new NodeStatistics(executor.queued(), tasks, blocked, components);
     }
 
     /** Converts to milliseconds with three decimal places. */

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class StatusEvaluator {
 
     /** How many characters of an error message a concern shows. */
-    private static final int MAX_ERROR_LENGTH = 200;
+    static final int MAX_ERROR_LENGTH = 200;
 
     private final StatusInput input;
     private final Map<TaskCategory, Boolean> canRun = new EnumMap<>(TaskCategory.class);
@@ -52,6 +52,7 @@ final class StatusEvaluator {
      * @param master the master, or null. During a coordination outage, this is the last known master
      * @param masterless the current period without a master, or null
      * @param manualElection whether an operator chooses the master
+     * @param components the {@code @MasterOnly} beans by node id. Their state is unknown on the nodes that were not polled
      * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
      * @param storedRoles the roles of the application's durable and scheduled tasks
      * @param missingLabels the labels for lack of which no node can execute a task or become master of a group
@@ -72,6 +73,7 @@ final class StatusEvaluator {
             HaReport.CoordinationInfo coordination,
             HaReport.FailureDetectionInfo failureDetection,
             @Nullable StandbyStatus standby,
+            Map<String, List<NodeStatistics.ComponentOnNode>> components,
             Set<Role> roles,
             Set<Role> storedRoles,
             MissingLabels missingLabels,
@@ -114,6 +116,7 @@ final class StatusEvaluator {
                         node.at(),
                         "Restart or replace the node, or dismiss it if it is no longer needed"));
         checkFailures();
+        concerns.addAll(new ComponentReporter(input).concerns());
         LinkConcerns.addTo(concerns, input.linkProblems());
         concerns.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity =

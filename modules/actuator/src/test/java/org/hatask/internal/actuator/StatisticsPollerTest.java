@@ -18,8 +18,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(40)
 class StatisticsPollerTest {
 
-    private static final NodeStatistics COUNTED =
-            new NodeStatistics(2, Map.of("price", new HaReport.TaskOnNode(7, 1.5, 1, 0, 3.0, 9.0, 4, null)), List.of());
+    private static final NodeStatistics COUNTED = new NodeStatistics(
+            2,
+            Map.of("price", new HaReport.TaskOnNode(7, 1.5, 1, 0, 3.0, 9.0, 4, null)),
+            List.of(),
+            List.of(new NodeStatistics.ComponentOnNode("feed", "", "FAILED", 7, "no route")));
     private static final List<Node> SIXTY = IntStream.range(0, 60)
             .mapToObj(i -> aNode("n" + i, "i" + i).at("http://h:1").build())
             .toList();

@@ -47,6 +47,7 @@ class StatusEvaluatorTest {
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
+    private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
 
     private HaReport.ClusterStatus evaluate(HaReport.MemberInfo... members) {
         return StatusEvaluator.evaluate(
@@ -62,6 +63,7 @@ class StatusEvaluatorTest {
                         new HaReport.CoordinationInfo(connection, NOON, connectString, Duration.ofSeconds(6), null),
                         failureDetection,
                         null,
+                        components,
                         Set.of(Role.MASTER, Role.ANY),
                         storedRoles,
                         MissingLabels.NONE,
@@ -115,6 +117,50 @@ class StatusEvaluatorTest {
         assertThat(status.canRun()).containsEntry(work, false).containsEntry(TaskCategory.ANY, true);
         assertThat(texts(status, Severity.CRITICAL)).containsExactly(text);
         assertThat(status.concerns().get(0).advice()).isEqualTo(advice);
+    }
+
+    private static List<NodeStatistics.ComponentOnNode> feed(String state, String problem) {
+        return List.of(new NodeStatistics.ComponentOnNode("feed", "", state, NOON.toEpochMilli(), problem));
+    }
+
+    private List<String> componentWarnings(Map<String, List<NodeStatistics.ComponentOnNode>> byNode) {
+        components = byNode;
+        return texts(evaluate(member("n1", "a", "UP", HEALTHY)), Severity.WARNING);
+    }
+
+    @Test
+    void aFailedComponentIsAConcernUntilItRunsOnSomeNode() {
+        assertThat(componentWarnings(Map.of("n1", feed("FAILED", "no route"))))
+                .containsExactly("n1 could not run component feed: no route");
+        assertThat(componentWarnings(Map.of("n1", feed("RUNNING", null), "n2", feed("STANDBY", "no route"))))
+                .isEmpty();
+    }
+
+    @Test
+    void aComponentThatKeepsFailingIsAlsoAConcernBetweenTheFailures() {
+        assertThat(componentWarnings(Map.of("n1", feed("RUNNING", "no route"))))
+                .containsExactly("n1 could not run component feed: no route");
+    }
+
+    @Test
+    void aStuckComponentIsAConcernAlthoughItRunsOnTheMaster() {
+        assertThat(componentWarnings(Map.of("n1", feed("RUNNING", null), "n2", feed("STUCK", null))))
+                .singleElement()
+                .asString()
+                .startsWith("n2 has not stopped component feed in time");
+    }
+
+    @Test
+    void aComponentThatRunsNowhereIsAConcernAfterTheTimeOfAnElection() {
+        assertThat(componentWarnings(Map.of("n2", feed("STANDBY", null))))
+                .as("the master has not responded")
+                .isEmpty();
+        assertThat(componentWarnings(Map.of("n1", List.of(), "n2", feed("STANDBY", null))))
+                .containsExactly("Component feed runs on no node: its master n1 has no such bean");
+        assertThat(componentWarnings(Map.of("n1", feed("STARTING", null))))
+                .containsExactly("Component feed runs on no node: it is STARTING on n1");
+        now = NOON.plusSeconds(1);
+        assertThat(componentWarnings(Map.of("n1", feed("STARTING", null)))).isEmpty();
     }
 
     @Test

@@ -11,7 +11,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
-import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.supervision.EngineLifecycle;
@@ -78,22 +77,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
 
     /** Returns the state of every component on this node, in the order of the bean definitions. */
     public List<ComponentStatus> statuses() {
-        return components.stream().map(this::status).toList();
-    }
-
-    private ComponentStatus status(Component component) {
-        ComponentStatus status = component.status();
-        ClusterView view = host.cluster().view();
-        return view.members().stream()
-                .filter(node -> view.isMaster(node, component.definition.partition())
-                        && !node.components().groups().containsKey(status.name()))
-                .findFirst()
-                .filter(master -> status.problem() == null)
-                .map(master -> status.with(
-                        status.state(),
-                        "The bean runs nowhere, because the master " + master.id()
-                                + " has no such bean. Finish the deployment, or promote a node that has the bean"))
-                .orElse(status);
+        return components.stream().map(Component::status).toList();
     }
 
     List<Component> components() {

@@ -29,6 +29,7 @@ import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Limit;
+import org.hatask.MasterOnly;
 import org.hatask.OnNetty;
 import org.hatask.Retry;
 import org.hatask.Role;
@@ -128,10 +129,18 @@ class ConsoleTest {
         public void closeBooks() {}
     }
 
+    @Component("feed")
+    @MasterOnly
+    static class Feed {
+
+        @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.HOURS)
+        void poll() {}
+    }
+
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
     @WithoutLogin
-    @Import(Desk.class)
+    @Import({Desk.class, Feed.class})
     static class Application {}
 
     @Component("ledger")
@@ -156,7 +165,7 @@ class ConsoleTest {
     /** The same application on the other web stack. */
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
-    @Import({Desk.class, OnNetty.class})
+    @Import({Desk.class, Feed.class, OnNetty.class})
     static class Reactive {}
 
     /** Uses Spring Boot's default security, which has a login page, a session and CSRF protection. */
@@ -393,6 +402,16 @@ class ConsoleTest {
 
         await().until(() -> durable.find(waiting).orElseThrow().state() == TaskState.SUCCEEDED);
         awaitLevel("OK");
+    }
+
+    @Test
+    void aWorkerShowsWhereAComponentRuns() throws Exception {
+        nodes.makeMaster("n1");
+        open("n2");
+
+        browser.awaitTrue("document.getElementById('components-body').innerText.includes('RUNNING')");
+        assertThat(browser.text("#components-body")).contains("feed", "n1", "epoch");
+        judge("components");
     }
 
     @Test

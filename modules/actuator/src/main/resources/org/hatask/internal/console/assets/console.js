@@ -108,6 +108,8 @@ function render() {
   renderMastership(now);
   $('groups-section').hidden = !report.groups;
   show($('groups-body'), views.groups({ groups: report.groups ?? [], commands, now }));
+  $('components-section').hidden = !report.components;
+  show($('components-body'), views.components({ components: report.components ?? [], now }));
   renderStore(now);
 }
 

@@ -194,6 +194,22 @@ function ledGroups(leads = {}) {
     : `master of ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`);
 }
 
+// ---- Components
+
+const COMPONENT_BADGES = { RUNNING: 'ok', STARTING: 'info', STOPPING: 'info', STANDBY: 'warn', UNKNOWN: 'warn' };
+
+/** Renders the @MasterOnly beans, first those that are not running. */
+export function components({ components: all, now }) {
+  const sorted = [...all].sort((a, b) => (a.state === 'RUNNING') - (b.state === 'RUNNING'));
+  return folded('Components', ['Component', 'Node', 'State', 'Since'], sorted.map(({ name, group, node, state, epoch, since, problems }) =>
+    h('tr', { 'data-key': `component-${name}` },
+      h('th', { scope: 'row' }, name, group && h('small', null, `group ${group}`)),
+      cell('Node', node ?? unknown(), node && h('small', null, `epoch ${epoch}`)),
+      cell('State', badge(COMPONENT_BADGES[state] ?? 'bad', state.replace('_', ' ')),
+        Object.entries(problems).map(([id, problem]) => h('small', { class: 'failed' }, `${id}: ${problem}`))),
+      cell('Since', moment(Date.parse(since), now)))), ROWS_SHOWN, 'more');
+}
+
 // ---- Running
 
 /** Returns the running tasks from the last heartbeats, longest first. */
