@@ -43,6 +43,8 @@ import org.springframework.test.context.TestContextAnnotationUtils;
  * 30 seconds. Methods with a node id throw {@link IllegalArgumentException} if the id is unknown, and {@link IllegalStateException} if
  * they need a running node and the node is not running.
  *
+ * <p>The test fails at its end if two instances of a {@link org.hatask.MasterOnly} bean have run under the same epoch.
+ *
  * <p>All nodes share one JVM, so a thread cannot be killed. A method that ignores the interrupt keeps running on a killed node, and
  * its side effects still occur. Its result is discarded.
  */
@@ -63,6 +65,7 @@ public final class HaTestCluster {
     private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
 
     private final RunRecorder runRecorder = new RunRecorder();
+    private final ComponentRecorder componentRecorder = new ComponentRecorder();
 
     /** Copied on write, because other threads of the test may be reading the map. */
     private volatile Map<String, HaTestNode> nodes = new LinkedHashMap<>();
@@ -166,6 +169,10 @@ public final class HaTestCluster {
         beans.registerSingleton("haMemoryServer", coordination);
         beans.registerSingleton("haMemoryNetwork", network);
         ConfigurableEnvironment environment = context.getEnvironment();
+        beans.registerSingleton(
+                "haTestComponents",
+                componentRecorder.observer(
+                        environment.getRequiredProperty("ha.cluster"), environment.getRequiredProperty("ha.node.id")));
         if (usesDatabaseForTasks(environment)) {
             // The type may follow from ha.coordination.type, but the nodes of a test coordinate in memory.
             TestPropertyValues.of("ha.task-store.type=jdbc").applyTo(environment);
@@ -411,6 +418,7 @@ public final class HaTestCluster {
     void close() {
         try {
             runRecorder.verifyKills();
+            componentRecorder.verify();
         } finally {
             nodes.values().forEach(HaTestNode::kill);
             nodes.values().forEach(HaTestNode::awaitClosed);

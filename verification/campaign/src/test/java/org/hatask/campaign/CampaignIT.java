@@ -48,7 +48,10 @@ class CampaignIT {
                 new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
         ByteArrayOutputStream report = new ByteArrayOutputStream();
         try {
-            return new Campaign(options, new PrintStream(report, true, StandardCharsets.UTF_8)).runAndCheck();
+            Checker.CheckResult result =
+                    new Campaign(options, new PrintStream(report, true, StandardCharsets.UTF_8)).runAndCheck();
+            assertThat(report.toString(StandardCharsets.UTF_8)).containsPattern("the component worked\\D+[1-9]");
+            return result;
         } finally {
             System.out.print(report.toString(StandardCharsets.UTF_8));
         }

@@ -71,6 +71,7 @@ public final class Checker {
             findings.addAll(checkUnfencedOrder(masters, tolerated));
             findings.addAll(checkNoOverlap(masters, tolerated));
         }
+        findings.addAll(checkOneComponent(history));
         findings.addAll(checkAcknowledged(index));
         findings.addAll(checkAtMostOnce(index));
         findings.addAll(checkCallsReturn(index));
@@ -178,6 +179,31 @@ public final class Checker {
                             process.name() + " worked on " + event.id() + " under epoch " + event.epoch() + " "
                                     + late / 1_000_000 + " ms after a newer master's first action"
                                     + (checked ? ", and checkMaster() succeeded" : "")));
+                }
+            }
+        }
+        return findings;
+    }
+
+    /** A process may restart the component within an epoch, but the earlier instance must not write after the later one. */
+    private static List<Finding> checkOneComponent(History history) {
+        record Instance(String process, long number) {}
+        List<Finding> findings = new ArrayList<>();
+        Map<Long, Instance> latestByEpoch = new HashMap<>();
+        Set<Long> reportedEpochs = new HashSet<>();
+        for (ProcessLog process : history.processes()) {
+            for (Event line : process.events().stream()
+                    .filter(event -> event.is("journal"))
+                    .toList()) {
+                Instance writer = new Instance(process.name(), Long.parseLong(line.id()));
+                Instance other = latestByEpoch.put(line.epoch(), writer);
+                if (other != null
+                        && (!other.process().equals(writer.process()) || other.number() > writer.number())
+                        && reportedEpochs.add(line.epoch())) {
+                    findings.add(new Finding(
+                            Rule.ONE_COMPONENT,
+                            line.nanos(),
+                            other + " and " + writer + " wrote the journal in epoch " + line.epoch()));
                 }
             }
         }

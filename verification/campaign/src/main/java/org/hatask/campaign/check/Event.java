@@ -24,7 +24,7 @@ public record Event(long nanos, String kind, List<String> fields) {
         return fields.get(0);
     }
 
-    /** Returns the epoch of a {@code begin}, {@code checked}, {@code busy}, {@code written} or {@code end} event. */
+    /** Returns the epoch of a {@code begin}, {@code checked}, {@code busy}, {@code written}, {@code end} or {@code journal} event. */
     long epoch() {
         return epoch(fields.get(1));
     }

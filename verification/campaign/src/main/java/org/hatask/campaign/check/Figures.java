@@ -29,6 +29,10 @@ public final class Figures {
                 "processes started", Integer.toString(history.processes().size())));
         figures.add(new Figure("epochs in which a master acted", Integer.toString(cluster.firstActionByEpoch.size())));
         figures.add(new Figure("epochs in which the master of a partition acted", Long.toString(ofKeys)));
+        figures.add(new Figure(
+                "epochs in which the component worked",
+                Long.toString(
+                        index.events("journal").map(Event::epoch).distinct().count())));
         figures.add(new Figure("epochs after a crash takeover", Integer.toString(cluster.crashTakeovers.size())));
         for (String task : List.of("write", "write-key", "hold", "once", "once-worker", "again")) {
             figures.add(new Figure("calls of " + task, results(index, task)));

@@ -15,6 +15,7 @@ public record Finding(Rule rule, long nanos, String description) {
         FENCED_ORDER("no fenced write of an older epoch after one of a newer"),
         UNFENCED_ORDER("no checked line of an older epoch after one of a newer in the unfenced log"),
         NO_OVERLAP("no two MASTER attempts of different epochs at the same time"),
+        ONE_COMPONENT("no two instances of a @MasterOnly component work under the same epoch"),
         ACKNOWLEDGED("no acknowledged write or run is lost"),
         AT_MOST_ONCE("nothing without retry runs twice"),
         ANSWERED("every call ends in a result or a typed error within its deadline"),

@@ -57,6 +57,25 @@ class CheckerTest {
     }
 
     @Test
+    void aComponentMayMoveAndRestart() {
+        HistoryBuilder history = orderly()
+                .event(A, 200, "journal", "1", "1")
+                .event(A, 300, "journal", "2", "1")
+                .event(B, 3_200, "journal", "1", "2");
+
+        assertThat(history.violatedRules()).isEmpty();
+    }
+
+    @Test
+    void twoInstancesOfAComponentInOneEpochAreFound() {
+        HistoryBuilder onTwoNodes = orderly().event(A, 200, "journal", "1", "1").event(B, 300, "journal", "1", "1");
+        HistoryBuilder onOneNode = orderly().event(A, 200, "journal", "2", "1").event(A, 300, "journal", "1", "1");
+
+        assertThat(onTwoNodes.violatedRules()).containsExactly(Rule.ONE_COMPONENT);
+        assertThat(onOneNode.violatedRules()).containsExactly(Rule.ONE_COMPONENT);
+    }
+
+    @Test
     void aFencedWriteOfAnOlderEpochIsFound() {
         HistoryBuilder history = orderly().row("w3", 1);
 
