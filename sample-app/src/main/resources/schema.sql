@@ -25,6 +25,14 @@ CREATE TABLE IF NOT EXISTS trade (
     UNIQUE (account, reference)
 );
 
+CREATE TABLE IF NOT EXISTS quote (
+    quote_number BIGINT NOT NULL PRIMARY KEY,
+    underlying   VARCHAR(20) NOT NULL,
+    price        NUMERIC(18, 6) NOT NULL,
+    epoch        BIGINT NOT NULL,
+    node         VARCHAR(80) NOT NULL
+);
+
 CREATE TABLE IF NOT EXISTS confirmation (
     account      VARCHAR(40) NOT NULL,
     trade_number BIGINT NOT NULL,

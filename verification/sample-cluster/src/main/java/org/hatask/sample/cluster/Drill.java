@@ -125,6 +125,7 @@ final class Drill {
         Verdict verdict = verify(watch, load, audit, report, contracts, oldEpoch);
         accounts.verify(verdict);
         confirmations.verify(verdict);
+        FeedAudit.of(cluster.database()).verify(watch.masters(), oldEpoch, verdict);
         out.println();
         out.println("Verdict");
         verdict.print(out);
@@ -228,7 +229,7 @@ final class Drill {
             if (fence.next() && fence.getLong(1) > 0) {
                 throw new ClusterException("The database " + cluster.database().url()
                         + " contains the trades of another cluster. Set DESK_DB_URL to an empty database, or drop the tables"
-                        + " trade, confirmation, ha_fence and ha_task*.");
+                        + " trade, confirmation, quote, ha_fence and ha_task*.");
             }
         } catch (SQLException e) {
             // The table does not exist yet, or the database is unreachable. Starting the cluster handles both cases.
