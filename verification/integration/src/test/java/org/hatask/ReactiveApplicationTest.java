@@ -123,7 +123,7 @@ class ReactiveApplicationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"position", "marked"})
-    void primaryOnlyPagesAreUnavailableOnTheBackupUntilItIsPromoted(String page) throws Exception {
+    void masterOnlyPagesAreUnavailableOnTheBackupUntilItIsPromoted(String page) throws Exception {
         String path = "/desk/eu-1/" + page;
         await().until(() -> !get("n1", path).equals("503"));
         assertThat(get("n1", path)).isIn("n1", "marked");

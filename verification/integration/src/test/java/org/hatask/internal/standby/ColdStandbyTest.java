@@ -95,7 +95,7 @@ class ColdStandbyTest {
     static class Standby {
 
         @Bean
-        static MasterOnlyBeans primaryOnlyBeans() {
+        static MasterOnlyBeans masterOnlyBeans() {
             return new MasterOnlyBeans();
         }
 
