@@ -54,6 +54,7 @@ import org.springframework.util.ClassUtils;
         properties = {
             "ha.task-store.type=jdbc",
             "spring.artemis.mode=native",
+            "spring.cache.type=simple",
             "spring.modulith.events.jdbc.schema-initialization.enabled=true",
             "resilience4j.retry.instances.quick.wait-duration=1ms",
             "resilience4j.timelimiter.instances.time.timeout-duration=50ms"
