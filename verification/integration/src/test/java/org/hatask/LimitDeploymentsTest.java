@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -66,6 +67,11 @@ class LimitDeploymentsTest {
             return store;
         }
     }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(LimitedTasks.class)
+    static class WebApplication {}
 
     @AfterEach
     void reset() {
@@ -155,12 +161,44 @@ class LimitDeploymentsTest {
     }
 
     @Test
-    void aStoreWithoutFlowControlFailsStartup(HaTestCluster cluster) {
-        hasFlowControl = false;
+    void aFreePlaceInASharedLimitGoesToTheHigherPriority(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "ha.tasks[flow.export].priority=5").bean(HaTasks.class);
+        gate("long");
+        gate("first");
+        tasks.submit("flow.export", "long");
+        tasks.submit("flow.export", "first");
+        awaitStarts(2);
+        submit(tasks, 2, "flow.reconcile", "low");
+        submit(tasks, 2, "flow.export", "high");
 
-        assertThatThrownBy(() -> cluster.add("n1", "store=basic"))
-                .hasStackTraceContaining("supports no keys, priorities and limits")
-                .hasStackTraceContaining("ha.task-store.type=jdbc");
+        // Because of the long task, the node has more free slots for the name with the low priority.
+        gate("first").complete(null);
+
+        awaitStarts(6);
+        assertThat(STARTS).endsWith("high", "high", "low", "low");
+    }
+
+    @Test
+    void limitsApplyWithoutACluster() {
+        new ApplicationContextRunner()
+                .withUserConfiguration(Application.class)
+                .withPropertyValues("ha.enabled=false", "ha.cluster=test", "store=silent")
+                .run(context -> {
+                    gate("a");
+                    submit(context.getBean(HaTasks.class), 3, "flow.export", "a");
+                    awaitStarts(2);
+                    gate("a").complete(null);
+                    awaitStarts(3);
+                });
+    }
+
+    @Test
+    void theZooKeeperStoreFailsStartup() throws Exception {
+        try (TestNodes nodes = new TestNodes(WebApplication.class)) {
+            assertThatThrownBy(() -> nodes.start("n1"))
+                    .hasStackTraceContaining("ZooKeeperTaskStore supports no keys, priorities and limits")
+                    .hasStackTraceContaining("ha.task-store.type=jdbc");
+        }
     }
 
     @Test

@@ -38,13 +38,14 @@ class LimitedTasks {
         return GATES.computeIfAbsent(name, unused -> new CompletableFuture<>());
     }
 
-    /** A call whose name starts with "fail" fails in its first attempt. */
+    /** A call whose name starts with "fail" fails in its first attempt, and a call named "broken" fails in every attempt. */
     private static void run(String name) {
         MOST_RUNNING.accumulateAndGet(RUNNING.incrementAndGet(), Math::max);
         STARTS.add(name);
         GATES.getOrDefault(name, CompletableFuture.completedFuture(null)).join();
         RUNNING.decrementAndGet();
-        if (name.startsWith("fail") && TaskContext.find().orElseThrow().attempt() == 1) {
+        if (name.equals("broken")
+                || name.startsWith("fail") && TaskContext.find().orElseThrow().attempt() == 1) {
             throw new IllegalStateException(name);
         }
     }
@@ -92,6 +93,11 @@ class LimitedTasks {
     @HaTask(delivery = DURABLE, priority = 3, limit = @Limit(rate = "20/1s", perKey = true))
     public void sync(@TaskKey String shop) {
         run(shop);
+    }
+
+    @HaTask(delivery = DURABLE, limit = @Limit(concurrency = 1))
+    public void tenant(@TaskKey String tenant) {
+        run(tenant);
     }
 
     @HaTask(delivery = DURABLE, retry = @Retry(maxAttempts = 2, delay = "1h"))

@@ -8,34 +8,36 @@ import static org.hatask.LimitedTasks.STARTS;
 import static org.hatask.LimitedTasks.gate;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.spi.TaskFlow;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests limits, order and priorities on two nodes with default settings. */
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, LimitedTasks.class})
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class LimitedTasksTest {
 
-    private static final Duration LONG = Duration.ofSeconds(60);
+    static final Duration LONG = Duration.ofSeconds(60);
 
-    static HaTestCluster cluster;
-    static HaTasks tasks;
+    final HaTestCluster cluster;
+    final HaTasks tasks;
 
-    @BeforeAll
-    static void share(HaTestCluster shared) {
-        cluster = shared;
-        tasks = shared.node("n1").bean(HaTasks.class);
+    LimitedTasksTest(HaTestCluster cluster) {
+        this.cluster = cluster;
+        tasks = cluster.node("n1").bean(HaTasks.class);
     }
 
     @AfterEach
@@ -43,12 +45,12 @@ class LimitedTasksTest {
         LimitedTasks.reset();
     }
 
-    private static void awaitSuccess(List<DurableTask> submitted) {
+    void awaitSuccess(List<DurableTask> submitted) {
         submitted.forEach(
                 task -> assertThat(tasks.result(task.id(), Void.class)).succeedsWithin(LONG));
     }
 
-    private static void awaitStarts(String... names) {
+    static void awaitStarts(String... names) {
         await().atMost(LONG).untilAsserted(() -> assertThat(STARTS).containsExactly(names));
     }
 
@@ -75,6 +77,74 @@ class LimitedTasksTest {
                 .toList()));
 
         assertThat(STARTS).containsExactly("1", "fail", "fail", "3", "4");
+    }
+
+    @Test
+    void aFinalFailureHaltsOnlyItsKeyUntilAnOperatorActs() {
+        TaskManager manager = cluster.node("n2").bean(TaskManager.class);
+        DurableTask broken = tasks.submit("flow.apply", "bert", "broken");
+        DurableTask next = tasks.submit("flow.apply", "bert", "next");
+        await().atMost(LONG).until(() -> !manager.haltedKeys().isEmpty());
+
+        awaitSuccess(List.of(tasks.submit("flow.apply", "carl", "other")));
+        manager.retry(broken.id());
+        await().atMost(LONG).until(() -> manager.find(broken.id()).orElseThrow().state() == TaskState.FAILED);
+        manager.cancel(broken.id());
+
+        awaitSuccess(List.of(next));
+        assertThat(STARTS).containsExactly("broken", "broken", "other", "broken", "broken", "next");
+        await().atMost(LONG).until(() -> manager.haltedKeys().isEmpty());
+    }
+
+    @Test
+    void aRateSpacesTheStartsOfAllNodes() {
+        List<DurableTask> submitted = IntStream.range(0, 10)
+                .mapToObj(
+                        i -> cluster.node("n" + (1 + i % 2)).bean(HaTasks.class).submit("flow.spaced", "a"))
+                .toList();
+
+        awaitSuccess(submitted);
+
+        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
+        List<Instant> starts = submitted.stream()
+                .map(task ->
+                        manager.find(task.id()).orElseThrow().attempts().get(0).startedAt())
+                .sorted()
+                .toList();
+        for (int i = 1; i < starts.size(); i++) {
+            assertThat(starts.get(i)).isAfterOrEqualTo(starts.get(i - 1).plusMillis(50));
+        }
+    }
+
+    @Test
+    void anotherTenantOvertakesABacklog() {
+        overtakeBacklog(20);
+    }
+
+    /** Returns the time from the first free slot to the start of the other tenant's task. */
+    Duration overtakeBacklog(int size) {
+        gate("large");
+        for (int stored = 0; stored < size; stored += 1000) {
+            tasks.submitAll(IntStream.range(0, Math.min(1000, size - stored))
+                    .mapToObj(i -> tasks.prepare("flow.tenant", "large"))
+                    .toList());
+        }
+        awaitStarts("large");
+        DurableTask small = tasks.submit("flow.tenant", "small");
+        gate("small");
+        long freed = System.nanoTime();
+
+        gate("large").complete(null);
+
+        await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(() -> STARTS.contains("small"));
+        Duration wait = Duration.ofNanos(System.nanoTime() - freed);
+        assertThat(STARTS.indexOf("small")).isLessThanOrEqualTo(2);
+        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
+        await().atMost(LONG).until(() -> !manager.cancelAll("flow.tenant", Set.of(TaskState.PENDING), size)
+                .more());
+        gate("small").complete(null);
+        awaitSuccess(List.of(small));
+        return wait;
     }
 
     @Test
@@ -137,7 +207,7 @@ class LimitedTasksTest {
                 .withMessageContaining("its limit is ordered");
     }
 
-    private static TaskSubmission replacing(String key, String name) {
+    TaskSubmission replacing(String key, String name) {
         return tasks.prepare("flow.plain", name).idempotencyKey(key).replaceWaiting();
     }
 

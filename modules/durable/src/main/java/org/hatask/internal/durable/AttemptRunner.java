@@ -264,9 +264,8 @@ final class AttemptRunner {
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
-        // A scheduled run and a task that holds a limit are awaited until they end. Otherwise the next run or task
-        // could
-        // overlap a method that ignores its interrupt.
+        // A scheduled run and a task that holds a limit are awaited until they end.
+        // Otherwise the next run or task could overlap a method that ignores its interrupt.
         if (record.recurrence() == null
                 && !claimed.holdsLimit()
                 && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {

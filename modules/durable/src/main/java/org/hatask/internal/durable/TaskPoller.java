@@ -134,14 +134,14 @@ final class TaskPoller {
             boolean onlyLargest) {
         Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
         Map<String, Integer> capacity = new HashMap<>(freeCapacity);
-        // A prefetched task would count against its limit without running, and would start later than its rate has
-        // planned.
+        // A prefetched task would count against its limit without running, and would start too late for its rate.
         prefetch.forEach((task, extra) ->
                 capacity.computeIfPresent(task, (name, slots) -> isLimited(task, effective) ? slots : slots + extra));
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
             return false;
         }
+        effective.forEach(limit -> equalize(capacity, limit));
         int minCapacity = Collections.min(capacity.values());
         int maxCapacity = Collections.max(capacity.values());
         // All names have the same capacity, so the second claim covers them.
@@ -172,6 +172,19 @@ final class TaskPoller {
         executable.keySet().removeAll(pauseIdleNames(request, wanted.keySet(), records));
         expectStarts(records, effective);
         return records.size() == atMost;
+    }
+
+    /**
+     * Gives the names of a limit their lowest capacity, so that they are in the same claim. Otherwise the name with the fewest running
+     * tasks would get each free place in the limit, whatever its priority.
+     */
+    private void equalize(Map<String, Integer> capacity, TaskLimit limit) {
+        List<String> names = limit.tasks().stream()
+                .map(registry::currentName)
+                .filter(capacity::containsKey)
+                .toList();
+        int lowest = names.stream().mapToInt(capacity::get).min().orElse(0);
+        names.forEach(name -> capacity.put(name, lowest));
     }
 
     /** Pauses and returns the names with a key or a limit for which the claim has found nothing. */

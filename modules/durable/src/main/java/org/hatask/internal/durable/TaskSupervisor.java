@@ -268,7 +268,10 @@ final class TaskSupervisor implements ClusterListener {
         return anyRecovered;
     }
 
-    /** Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This matters only for scheduled runs and limited tasks. */
+    /**
+     * Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This
+     * matters only for scheduled runs and limited tasks.
+     */
     private boolean wouldOverlap(TaskRecord task) {
         return task.state() == TaskState.RUNNING
                 && (task.recurrence() != null && TaskRuns.rerunsOnNodeLoss(task) || holdsLimit.test(task.task()))

@@ -1,0 +1,128 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.LimitedTasks.STARTS;
+import static org.hatask.LimitedTasks.gate;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.hatask.internal.durable.ClusterLimits;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.LimitOverride;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Repeats the tests of limits on PostgreSQL with default settings and the default pool, and adds those that need transactions. */
+@HaClusterTest(
+        nodes = 0,
+        classes = {PostgreSqlLimitedTasksTest.Application.class, LimitedTasks.class})
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {}
+
+    PostgreSqlLimitedTasksTest(HaTestCluster cluster, DatabaseServer database) {
+        super(withNodes(cluster, database));
+    }
+
+    private static HaTestCluster withNodes(HaTestCluster cluster, DatabaseServer database) {
+        for (String node : List.of("n1", "n2")) {
+            cluster.add(
+                    node,
+                    "spring.autoconfigure.exclude=",
+                    "spring.datasource.url=" + database.url(),
+                    "spring.datasource.username=" + database.user(),
+                    "ha.jdbc.initialize-schema=always",
+                    "ha.task-store.type=jdbc");
+        }
+        return cluster;
+    }
+
+    private TransactionTemplate transaction() {
+        return cluster.node("n1").bean(TransactionTemplate.class);
+    }
+
+    @Test
+    void theOrderOfAKeyIsThatOfTheCommits() {
+        gate("first");
+        tasks.submit("flow.apply", "dora", "first");
+        awaitStarts("first");
+
+        DurableTask last = transaction().execute(status -> {
+            DurableTask own = tasks.submit("flow.apply", "dora", "committed last");
+            CompletableFuture.runAsync(() -> transaction()
+                            .executeWithoutResult(other -> tasks.submit("flow.apply", "dora", "submitted last")))
+                    .join();
+            return own;
+        });
+        gate("first").complete(null);
+
+        awaitSuccess(List.of(last));
+        assertThat(STARTS).containsExactly("first", "submitted last", "committed last");
+    }
+
+    @Test
+    void aRollbackUndoesAReplacement() {
+        gate("first");
+        tasks.submit("flow.single", "first");
+        awaitStarts("first");
+        DurableTask waiting = replacingSingle("old");
+
+        transaction().executeWithoutResult(status -> replacingSingle("committed"));
+        transaction().executeWithoutResult(status -> {
+            replacingSingle("rolled back");
+            status.setRollbackOnly();
+        });
+        gate("first").complete(null);
+
+        awaitSuccess(List.of(waiting));
+        assertThat(STARTS).containsExactly("first", "committed");
+    }
+
+    private DurableTask replacingSingle(String name) {
+        return tasks.prepare("flow.single", name)
+                .idempotencyKey("latest")
+                .replaceWaiting()
+                .submit();
+    }
+
+    @Test
+    void anOperatorRaisesALimitForAllNodes() {
+        gate("a");
+        List<DurableTask> submitted = IntStream.range(0, 8)
+                .mapToObj(i -> tasks.submit("flow.export", "a"))
+                .toList();
+        awaitStarts("a", "a");
+        ClusterLimits limits = cluster.node("n2").bean(TaskManager.class).limits();
+
+        // One node has only four slots.
+        limits.change("erp", new LimitOverride(6, null));
+        awaitStarts("a", "a", "a", "a", "a", "a");
+
+        limits.override("erp", null);
+        ClusterLimits other = cluster.node("n1").bean(TaskManager.class).limits();
+        await().atMost(LONG).until(() -> other.overrides().isEmpty());
+        gate("a").complete(null);
+        awaitSuccess(submitted);
+    }
+
+    @Test
+    @Proof
+    @Timeout(600)
+    void anotherTenantStartsWithinASecondBehindAHundredThousandTasks() {
+        assertThat(overtakeBacklog(100_000)).isLessThan(Duration.ofSeconds(1));
+    }
+}
