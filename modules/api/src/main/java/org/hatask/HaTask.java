@@ -217,7 +217,7 @@ public @interface HaTask {
     /**
      * Names the durable task that runs once when this task has succeeded and all its children have finished. The children are the
      * durable tasks that this task submits. They form a batch, and start only after this task has succeeded. The named task has no
-     * parameter or one parameter of type {@code BatchResult}. Supports placeholders. By default a task forms no batch.
+     * parameter or one parameter of type {@link BatchResult}. Supports placeholders. By default a task forms no batch.
      *
      * <pre>
      * &#64;HaTask(delivery = Delivery.DURABLE, then = "ledger.close")
@@ -229,8 +229,8 @@ public @interface HaTask {
     String then() default "";
 
     /**
-     * Names the durable task that runs when a durable task or a scheduled run has failed and no attempt follows. The named task has one
-     * parameter of type {@code FailedTask}. It is submitted exactly once for each failure, together with the state of the failed task.
+     * Names the durable task that runs when a durable task or a scheduled run has failed and no attempt follows. The named task returns void and has one
+     * parameter of type {@link FailedTask}. The named task is submitted exactly once for each failure, together with the state of the failed task.
      * Supports placeholders. The default is {@code ha.durable.on-failure}.
      *
      * <pre>

@@ -211,7 +211,14 @@ public class HaAutoConfiguration {
             HaProperties properties,
             Environment environment) {
         Map<String, TaskOverride> configured = properties.tasks();
-        return new TaskRegistrar(beans, processor, definitions, configured.keySet(), properties.limits(), environment);
+        return new TaskRegistrar(
+                beans,
+                processor,
+                definitions,
+                configured.keySet(),
+                properties.limits(),
+                properties.durable().onFailure(),
+                environment);
     }
 
     /** Declared after the registrar, whose tasks the components are checked against. */

@@ -622,14 +622,18 @@ public record HaProperties(
      *     connection pool (4 with a pool of 10), or to ha.executor.threads if there is no pool
      * @param pollInterval how often a node polls the store for due tasks
      * @param retention how long finished tasks are kept
+     * @param onFailure name of the durable task that handles the failures of durable and scheduled tasks without an onFailure of
+     *     their own
      */
     public record DurableProperties(
             @DefaultValue("15s") Duration lease,
             @Nullable Integer concurrency,
             @DefaultValue("500ms") Duration pollInterval,
-            @DefaultValue("7d") Duration retention) {
+            @DefaultValue("7d") Duration retention,
+            @Nullable String onFailure) {
 
         public DurableProperties {
+            onFailure = onFailure == null || onFailure.isBlank() ? null : onFailure.strip();
             require(
                     lease.toMillis() >= 1000 && lease.toHours() < 24,
                     "ha.durable.lease",

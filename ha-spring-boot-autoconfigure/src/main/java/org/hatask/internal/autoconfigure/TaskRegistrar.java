@@ -51,6 +51,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
     private final TaskDefinitionFactory definitionFactory;
     private final Set<String> configuredNames;
     private final Map<String, LimitSettings> configuredLimits;
+    private final @Nullable String onFailure;
     private final Environment environment;
     private volatile @Nullable TaskRegistry registry;
 
@@ -60,6 +61,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
      * @param processor tests whether a class has tasks, and caches the result
      * @param configuredNames the task names that appear below {@code ha.tasks}
      * @param configuredLimits {@code ha.limits}, by limit name
+     * @param onFailure {@code ha.durable.on-failure}, or null
      */
     TaskRegistrar(
             ConfigurableListableBeanFactory beans,
@@ -67,12 +69,14 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             TaskDefinitionFactory definitions,
             Set<String> configuredNames,
             Map<String, LimitSettings> configuredLimits,
+            @Nullable String onFailure,
             Environment environment) {
         this.beans = beans;
         this.processor = processor;
         this.definitionFactory = definitions;
         this.configuredNames = configuredNames;
         this.configuredLimits = configuredLimits;
+        this.onFailure = onFailure;
         this.environment = environment;
     }
 
@@ -114,7 +118,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
             }
         }
         warnAboutUnknownLimits(byName.values());
-        registry = new TaskRegistry(byName.values(), configuredLimits);
+        registry = new TaskRegistry(byName.values(), configuredLimits, onFailure);
     }
 
     private void warnAboutUnknownLimits(Collection<TaskDefinition> tasks) {

@@ -26,9 +26,9 @@ public interface DurableCalls {
     boolean isScheduled(TaskDefinition task);
 
     /**
-     * Reports the outcome of a run that Spring's scheduler started, for the status that operators see.
+     * Reports the outcome of a run that Spring's scheduler started, for the status that operators see and for the failure handler.
      *
      * @param error null if the run succeeded, or was left to another node
      */
-    void recordFiring(TaskDefinition task, @Nullable Throwable error);
+    void recordFiring(TaskDefinition task, Instant scheduledTime, @Nullable Throwable error);
 }

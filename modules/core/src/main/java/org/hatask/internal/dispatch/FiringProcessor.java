@@ -86,6 +86,11 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
             return null;
         }
         FIRED_METHOD.remove();
+        return scheduledTime(task);
+    }
+
+    /** Returns the planned time of a firing that happens now. */
+    static Instant scheduledTime(TaskDefinition task) {
         return ScheduledTimes.scheduledTime(task.timings(), ZonedDateTime.now(ZoneId.systemDefault()));
     }
 

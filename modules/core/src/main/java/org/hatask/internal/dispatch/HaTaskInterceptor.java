@@ -1,12 +1,14 @@
 package org.hatask.internal.dispatch;
 
 import java.lang.reflect.Method;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -146,7 +148,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             // Spring fires on every node. Ignore the firing if a stored schedule runs the task, or if another
             // node fires it.
             if (services.durable().isScheduled(task) || !firesSchedule(task, services)) {
-                services.durable().recordFiring(task, null);
+                services.durable().recordFiring(task, Instant.now(), null);
                 return defaultResult(task);
             }
             if (isWaitingForLabels(task, services)) {
@@ -194,16 +196,23 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     /** Runs a scheduled task that has no stored schedule. Spring's scheduler logs the exception of a failed run. */
     private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine services)
             throws Throwable {
+        Instant time = FiringProcessor.scheduledTime(task);
         try {
             Object result = call(task.asRun(), invocation, services);
             if (task.isSuspending() && result instanceof CompletableFuture<?> future) {
-                future.whenComplete((value, error) -> services.durable().recordFiring(task, error));
+                future.whenComplete((value, error) -> services.durable()
+                        .recordFiring(
+                                task,
+                                time,
+                                error instanceof CompletionException && error.getCause() != null
+                                        ? error.getCause()
+                                        : error));
             } else {
-                services.durable().recordFiring(task, null);
+                services.durable().recordFiring(task, time, null);
             }
             return result;
         } catch (Throwable e) {
-            services.durable().recordFiring(task, e);
+            services.durable().recordFiring(task, time, e);
             throw e;
         }
     }

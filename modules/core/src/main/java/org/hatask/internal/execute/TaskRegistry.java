@@ -24,24 +24,36 @@ public final class TaskRegistry {
     private final Map<String, TaskDefinition> byAnyName = new HashMap<>();
 
     private final List<TaskLimit> limits;
+    private final @Nullable TaskDefinition defaultFailureHandler;
 
-    /** Creates a registry without {@code ha.limits}. */
+    /** Creates a registry without {@code ha.limits} and {@code ha.durable.on-failure}. */
     public TaskRegistry(Collection<TaskDefinition> definitions) {
-        this(definitions, Map.of());
+        this(definitions, Map.of(), null);
     }
 
     /**
      * @param definitions tasks with different names
      * @param configuredLimits {@code ha.limits}, by limit name
-     * @throws InvalidTaskException if a former name is not unique, or a limit is invalid
+     * @param onFailure {@code ha.durable.on-failure}, or null
+     * @throws InvalidTaskException if a former name is not unique, or a limit, a {@code then} or a failure handler is invalid
      */
-    public TaskRegistry(Collection<TaskDefinition> definitions, Map<String, LimitSettings> configuredLimits) {
+    public TaskRegistry(
+            Collection<TaskDefinition> definitions,
+            Map<String, LimitSettings> configuredLimits,
+            @Nullable String onFailure) {
         Map<String, TaskDefinition> byName = new TreeMap<>();
         definitions.forEach(task -> byName.put(task.name(), task));
         this.tasks = Collections.unmodifiableMap(byName);
         byAnyName.putAll(byName);
         byName.values().forEach(task -> task.formerNames().forEach(former -> addFormerName(former, task)));
         this.limits = DeclaredLimits.of(byName.values(), configuredLimits);
+        this.defaultFailureHandler = onFailure == null ? null : byAnyName.get(onFailure);
+        new FollowUpCheck(this).check(onFailure);
+    }
+
+    /** Returns the task that {@code ha.durable.on-failure} names. */
+    public Optional<TaskDefinition> defaultFailureHandler() {
+        return Optional.ofNullable(defaultFailureHandler);
     }
 
     private void addFormerName(String former, TaskDefinition task) {

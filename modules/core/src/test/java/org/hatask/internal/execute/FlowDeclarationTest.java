@@ -36,7 +36,8 @@ class FlowDeclarationTest {
                 Stream.of(beans)
                         .flatMap(bean -> factory.definitions(bean.getSimpleName(), bean).values().stream())
                         .toList(),
-                configured);
+                configured,
+                null);
     }
 
     static class Export {

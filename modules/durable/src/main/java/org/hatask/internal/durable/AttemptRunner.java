@@ -28,6 +28,7 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.HeapGuard;
@@ -70,6 +71,7 @@ final class AttemptRunner {
     private final TaskManager.DurableDependencies dependencies;
     private final TaskExecutor executor;
     private final ArgumentCodec codec;
+    private final TaskRegistry registry;
     private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
@@ -107,6 +109,7 @@ final class AttemptRunner {
      */
     AttemptRunner(
             TaskStore store,
+            TaskWriter writer,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             TaskManager.DurableDependencies dependencies,
@@ -121,14 +124,15 @@ final class AttemptRunner {
         this.dependencies = dependencies;
         this.executor = dependencies.executor();
         this.codec = dependencies.codec();
+        this.registry = dependencies.registry().get();
         this.replacementStep = replacementStep;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         this.onWritten = onWritten;
         this.onCapacity = onCapacity;
         this.rules = new OutcomeRules(store, codec);
-        this.startWriter = new ChangeWriter(store, "ha-durable-starts");
-        this.changeWriter = new ChangeWriter(store, "ha-durable-writer");
+        this.startWriter = new ChangeWriter(store, writer, "ha-durable-starts");
+        this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
     }
 
     /** Starts all waiting tasks for which there is a slot. */
@@ -253,7 +257,7 @@ final class AttemptRunner {
         try {
             outcome = executor.submit(
                     attempt,
-                    () -> codec.readArguments(task, call.arguments().getBytes(StandardCharsets.UTF_8)),
+                    () -> readArguments(task, call.arguments()),
                     new AttemptJournal(claimed, changeWriter, store, codec));
         } catch (RuntimeException | Error e) {
             log.error(
@@ -279,6 +283,12 @@ final class AttemptRunner {
             finish(claimed, finalStep(claimed, result, error), thrown);
             startWaitingTasks();
         });
+    }
+
+    private @Nullable Object[] readArguments(TaskDefinition task, String json) {
+        return FailureSnapshot.isSnapshot(task, json)
+                ? new Object[] {FailureSnapshot.read(json, registry, codec)}
+                : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -341,7 +351,7 @@ final class AttemptRunner {
         TaskRecord before = claimed.record();
         String progress = claimed.removeProgress();
         UnaryOperator<TaskRecord> change =
-                record -> Schedules.afterClaim(claimed.task(), step.apply(withProgress(record, progress)));
+                record -> Schedules.afterClaim(registry, claimed.task(), step.apply(withProgress(record, progress)));
         whenComplete(changeWriter.change(claimed, change), (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {

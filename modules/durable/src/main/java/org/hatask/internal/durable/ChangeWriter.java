@@ -65,6 +65,7 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private final TaskStore store;
+    private final TaskWriter writer;
     private final Thread thread;
     private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
@@ -110,7 +111,8 @@ final class ChangeWriter implements AutoCloseable {
     /** Holds the count of successful batches at the time of a failure, and the {@code nanoTime} from which to retry. */
     private record FailedWrite(long successfulWrites, long retryNanos) {}
 
-    ChangeWriter(TaskStore store, String name) {
+    ChangeWriter(TaskStore store, TaskWriter writer, String name) {
+        this.writer = writer;
         this.store = store;
         this.thread = EngineThreads.create(name, this::run);
         thread.start();
@@ -246,7 +248,9 @@ final class ChangeWriter implements AutoCloseable {
         }
         List<Boolean> replaced;
         try {
-            replaced = store.replace(changes.stream().map(PendingChange::next).toList());
+            replaced = writer.replace(
+                    changes.stream().map(change -> change.claimed.record()).toList(),
+                    changes.stream().map(PendingChange::next).toList());
         } catch (StoreUnavailableException e) {
             throw e;
         } catch (RuntimeException e) {

@@ -19,7 +19,12 @@ import org.slf4j.LoggerFactory;
  * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
  */
 record ClaimReconciler(
-        TaskStore store, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner, TaskPoller poller) {
+        TaskStore store,
+        TaskWriter writer,
+        WorkerLease lease,
+        ClaimedTasks claimedTasks,
+        AttemptRunner runner,
+        TaskPoller poller) {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
 
@@ -90,7 +95,7 @@ record ClaimReconciler(
                 ? Transitions.markOutcomeUnknown(record, store.now(), "The executing node could not store the outcome.")
                 : Transitions.release(record, store.now());
         // The write fails if the task has finished since the record was read.
-        if (store.replace(List.of(recovered)).get(0)) {
+        if (writer.replace(List.of(record), List.of(recovered)).get(0)) {
             if (executed) {
                 log.warn(
                         "Task {} is marked RUNNING on this node but its outcome could not be stored. "

@@ -170,7 +170,7 @@ final class DeclaredSchedules {
         TaskRecord joined = Transitions.reactivate(Transitions.withRecurrence(record, recurrence), now);
         TaskRecord changed =
                 declarations.newest().filter(ownDeclaration::matches).isPresent()
-                        ? Schedules.applySettings(task, joined, task.timings(), recurrence.arguments(), now)
+                        ? schedules.applySettings(task, joined, task.timings(), recurrence.arguments(), now)
                         : joined;
         return changed.dueAt().equals(record.dueAt()) ? changed : schedules.delayAfterLostRun(changed);
     }
@@ -178,7 +178,7 @@ final class DeclaredSchedules {
     private Declaration declaration(TaskDefinition task) {
         Node self = cluster.view().self();
         return new Declaration(
-                task.names(), self.version(), Schedules.describeSettings(task), List.of(self.incarnation()), null);
+                task.names(), self.version(), schedules.describeSettings(task), List.of(self.incarnation()), null);
     }
 
     private void logChanges(TaskDefinition task, TaskRecord before, TaskRecord after) {

@@ -38,6 +38,7 @@ final class DurableRuntime {
     final BacklogMonitor backlog;
     final ClusterLimits limits;
     final Batches batches = new Batches();
+    final FailureHandlers handlers;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");
@@ -66,10 +67,14 @@ final class DurableRuntime {
             results.notifyWaiters(task);
             manager.resolveEarlierRuns(task);
         };
+        handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
+        TaskWriter reservedWriter =
+                new FailureHandlers(reservedStore, registry, cluster, dependencies.codec(), manager::nextId);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         Successors successors = new Successors(reservedStore, settings.pollInterval());
         worker = new TaskWorker(
                 reservedStore,
+                reservedWriter,
                 storeMonitor,
                 settings,
                 dependencies,
@@ -81,6 +86,7 @@ final class DurableRuntime {
                 onWritten);
         supervisor = new TaskSupervisor(
                 reservedStore,
+                reservedWriter,
                 worker.lease(),
                 System::nanoTime,
                 dependencies.events()::accept,
@@ -112,7 +118,7 @@ final class DurableRuntime {
                 .scheduleEvery(POLL_INTERVAL);
 
         ScheduledExecutorService housekeeping = newScheduler(1);
-        new Housekeeper(store, worker.lease(), settings.retention(), System::nanoTime)
+        new Housekeeper(store, handlers, worker.lease(), settings.retention(), System::nanoTime)
                 .start(housekeeping, storeMonitor);
         new PeriodicJob(
                         "detect long runs",

@@ -119,8 +119,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public void recordFiring(TaskDefinition task, @Nullable Throwable error) {
-        manager.recordUnstoredRun(task.name(), error);
+    public void recordFiring(TaskDefinition task, Instant scheduledTime, @Nullable Throwable error) {
+        manager.recordUnstoredRun(task, scheduledTime, error);
     }
 
     @Override
@@ -334,7 +334,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                             delay,
                             timeToLive,
                             task.retry().maxAttempts())
-                    .withFlow(flow);
+                    .withFlow(flow)
+                    .withOnFailure(HandlerReference.describe(registry.get(), task));
         }
     }
 
@@ -360,8 +361,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             List<PreparedSubmission> submissions,
             Consumer<List<TaskRecord>> stored,
             Consumer<RuntimeException> notStored) {
-        List<String> ids =
-                submissions.stream().map(submission -> manager.nextId()).toList();
+        List<String> ids = submissions.stream()
+                .map(submission -> FailureHandlers.submissionId(manager.nextId()))
+                .toList();
         String changeDescription = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
                 .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
                 .collect(Collectors.joining(

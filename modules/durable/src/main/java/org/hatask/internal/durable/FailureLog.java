@@ -28,7 +28,7 @@ final class FailureLog {
             return;
         }
         String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
-        if (after.failedAt() != null && !after.failedAt().equals(before.failedAt())) {
+        if (FailureHandlers.isNewFailure(before, after)) {
             String line = Recurrence.ofNullable(before) != null
                     ? "Scheduled run " + TaskRuns.runId(before) + " of task " + before.task() + ", planned for "
                             + Recurrence.of(before).scheduledTime() + ", failed and is not repeated: " + error

@@ -33,12 +33,14 @@ final class Housekeeper {
     static final int PRUNED_PER_ROUND = 2000;
 
     private final TaskStore store;
+    private final TaskWriter writer;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
     private final List<MaintenanceJob> jobs;
 
-    Housekeeper(TaskStore store, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
+    Housekeeper(TaskStore store, TaskWriter writer, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
         this.store = store;
+        this.writer = writer;
         this.lease = lease;
         this.nanoTime = nanoTime;
         jobs = List.of(
@@ -85,7 +87,7 @@ final class Housekeeper {
         List<TaskRecord> expired = outdated.stream()
                 .map(task -> Transitions.markExpired(task, store.now()))
                 .toList();
-        List<Boolean> replaced = TaskSupervisor.replace(store, expired);
+        List<Boolean> replaced = TaskSupervisor.replace(writer, outdated, expired);
         int failedCount = 0;
         for (int i = 0; i < expired.size(); i++) {
             if (replaced.get(i) && ++failedCount <= LOGGED_PER_ROUND) {

@@ -108,7 +108,8 @@ public final class Schedules {
         int maxAttempts = task.retry().maxAttempts();
         return Transitions.newSchedule(
                         idGenerator.get(), name, task.signature(), recurrence, now, nodeId, key, maxAttempts)
-                .withFlow(new TaskFlow(taskKey(task, recurrence), task.flow().priority(), false, null));
+                .withFlow(new TaskFlow(taskKey(task, recurrence), task.flow().priority(), false, null))
+                .withOnFailure(HandlerReference.describe(registry, task));
     }
 
     private @Nullable String taskKey(TaskDefinition task, Recurrence recurrence) {
@@ -118,33 +119,38 @@ public final class Schedules {
                 : null;
     }
 
-    private static TaskRecord withPriorityOf(TaskDefinition task, TaskRecord schedule) {
+    private static TaskRecord withPriorityAndHandlerOf(
+            TaskRegistry registry, TaskDefinition task, TaskRecord schedule) {
         TaskFlow flow = schedule.flow();
-        return schedule.withFlow(new TaskFlow(flow.key(), task.flow().priority(), flow.ordered(), flow.predecessor()));
+        return schedule.withFlow(new TaskFlow(flow.key(), task.flow().priority(), flow.ordered(), flow.predecessor()))
+                .withOnFailure(HandlerReference.describe(registry, task));
     }
 
-    /** Gives a schedule of {@link #put} the priority of the version that has executed its run, because no later put may follow. */
-    static TaskRecord afterClaim(TaskDefinition task, TaskRecord record) {
-        return record.recurrence() == null || KEY.equals(record.key()) ? record : withPriorityOf(task, record);
+    /** Gives a schedule of {@link #put} the priority and the failure handler of the version that has executed its run, because no later put may follow. */
+    static TaskRecord afterClaim(TaskRegistry registry, TaskDefinition task, TaskRecord record) {
+        return record.recurrence() == null || KEY.equals(record.key())
+                ? record
+                : withPriorityAndHandlerOf(registry, task, record);
     }
 
     /** Applies the settings of the task to a stored schedule. */
-    static TaskRecord applySettings(
+    TaskRecord applySettings(
             TaskDefinition task, TaskRecord schedule, List<Timing> timings, String arguments, Instant now) {
         boolean inRun = TaskRuns.hasRunInProgress(schedule);
         Recurrence changed =
                 Recurrence.of(schedule).withDeclaredSettings(timings, task.misfire(), arguments, now, inRun);
         return Transitions.withRecurrence(
-                withPriorityOf(task, schedule),
+                withPriorityAndHandlerOf(registry, task, schedule),
                 changed,
                 task.signature(),
                 task.retry().maxAttempts());
     }
 
     /** Returns a text that covers all values that {@link #applySettings} writes. Nodes with equal texts must not overwrite each other. */
-    static String describeSettings(TaskDefinition task) {
+    String describeSettings(TaskDefinition task) {
         return task.timings() + " " + task.misfire() + " " + task.signature() + " "
-                + task.retry().maxAttempts() + " " + task.flow().priority();
+                + task.retry().maxAttempts() + " " + task.flow().priority() + " "
+                + HandlerReference.describe(registry, task);
     }
 
     /**
@@ -335,7 +341,7 @@ public final class Schedules {
         return store.submit(List.of(record(task, name, key(id), initial, now))).get(0);
     }
 
-    private static UnaryOperator<TaskRecord> putStep(TaskDefinition task, Recurrence initial, Instant now) {
+    private UnaryOperator<TaskRecord> putStep(TaskDefinition task, Recurrence initial, Instant now) {
         return record -> {
             // A run that started before the schedule was removed must not count as the run for the first planned time.
             TaskRecord schedule = record.recurrence() != null

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -335,8 +336,12 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /** Records the outcome of a run that Spring's scheduler started. A null error means success, and resolves an earlier failure. */
-    void recordUnstoredRun(String task, @Nullable Throwable error) {
-        failures.recordOutcome(task, error);
+    void recordUnstoredRun(TaskDefinition task, Instant scheduledTime, @Nullable Throwable error) {
+        failures.recordOutcome(task.name(), error);
+        // Each run of a durable task is stored, and gets its handler with its final state.
+        if (error != null && !task.isDurable()) {
+            runtime.ifPresent(current -> current.handlers.submitForUnstoredRun(task, scheduledTime, error));
+        }
     }
 
     /**

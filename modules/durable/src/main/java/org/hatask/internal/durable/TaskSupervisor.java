@@ -58,6 +58,7 @@ final class TaskSupervisor implements ClusterListener {
     private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
 
     private final TaskStore store;
+    private final TaskWriter writer;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
     private final Consumer<TaskReassignedEvent> onReassigned;
@@ -86,6 +87,7 @@ final class TaskSupervisor implements ClusterListener {
      */
     TaskSupervisor(
             TaskStore store,
+            TaskWriter writer,
             WorkerLease lease,
             LongSupplier nanoTime,
             Consumer<TaskReassignedEvent> onReassigned,
@@ -93,6 +95,7 @@ final class TaskSupervisor implements ClusterListener {
             Predicate<String> holdsLimit) {
         this.holdsLimit = holdsLimit;
         this.store = store;
+        this.writer = writer;
         this.lease = lease;
         this.nanoTime = nanoTime;
         this.onReassigned = onReassigned;
@@ -175,9 +178,9 @@ final class TaskSupervisor implements ClusterListener {
      *
      * @return for each task whether its change was stored
      */
-    static List<Boolean> replace(TaskStore store, List<TaskRecord> tasks) {
+    static List<Boolean> replace(TaskWriter writer, List<TaskRecord> before, List<TaskRecord> tasks) {
         try {
-            return store.replace(tasks);
+            return writer.replace(before, tasks);
         } catch (RuntimeException e) {
             if (tasks.size() == 1) {
                 throw e;
@@ -196,7 +199,8 @@ final class TaskSupervisor implements ClusterListener {
         boolean previousWriteFailed = false;
         for (int i : order) {
             try {
-                replacedFlags[i] = store.replace(List.of(tasks.get(i))).get(0);
+                replacedFlags[i] = writer.replace(List.of(before.get(i)), List.of(tasks.get(i)))
+                        .get(0);
                 previousWriteFailed = false;
             } catch (RuntimeException e) {
                 log.warn("Durable task {} could not be updated; retrying later: {}", tasks.get(i), e.getMessage());
@@ -262,7 +266,7 @@ final class TaskSupervisor implements ClusterListener {
                     .toList();
             List<TaskRecord> recoveredRecords =
                     abandoned.stream().map(task -> recover(task, store.now())).toList();
-            recovered = reportReassignments(abandoned, recoveredRecords, replace(store, recoveredRecords));
+            recovered = reportReassignments(abandoned, recoveredRecords, replace(writer, abandoned, recoveredRecords));
             anyRecovered |= recovered > 0;
         } while (recovered > 0);
         return anyRecovered;

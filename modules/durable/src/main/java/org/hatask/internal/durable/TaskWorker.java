@@ -72,6 +72,7 @@ final class TaskWorker {
      */
     TaskWorker(
             TaskStore store,
+            TaskWriter writer,
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
             TaskManager.DurableDependencies dependencies,
@@ -97,6 +98,7 @@ final class TaskWorker {
                 dependencies.executor());
         runner = new AttemptRunner(
                 store,
+                writer,
                 lease,
                 claimedTasks,
                 dependencies,
@@ -107,7 +109,7 @@ final class TaskWorker {
                 this::onCapacityChanged);
         pacer = new ClaimPacer(this::schedule, pollJob::runSoon, nanoTime);
         poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, pacer, settings, nanoTime);
-        reconciler = new ClaimReconciler(store, lease, claimedTasks, runner, poller);
+        reconciler = new ClaimReconciler(store, writer, lease, claimedTasks, runner, poller);
     }
 
     void start() {

@@ -36,7 +36,8 @@ class ChangeWriterTest {
 
     private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
     private final FlakyStore flaky = new FlakyStore(store);
-    private final ChangeWriter writer = new ChangeWriter(flaky.store(), "ha-durable-writer");
+    private final ChangeWriter writer =
+            new ChangeWriter(flaky.store(), EngineInternals.writer(flaky.store()), "ha-durable-writer");
 
     @BeforeEach
     void register() {
@@ -198,7 +199,7 @@ class ChangeWriterTest {
         TaskStore observed = Mockito.spy(store);
         CompletableFuture<Void> writing = new CompletableFuture<>();
         CompletableFuture<Void> proceed = new CompletableFuture<>();
-        try (ChangeWriter batching = new ChangeWriter(observed, "batching")) {
+        try (ChangeWriter batching = new ChangeWriter(observed, EngineInternals.writer(observed), "batching")) {
             batching.change(claimed("first"), record -> {
                 writing.complete(null);
                 proceed.join();
@@ -291,7 +292,7 @@ class ChangeWriterTest {
                 });
         ClaimedTask claimed = claimed("a");
 
-        try (ChangeWriter interrupted = new ChangeWriter(gone, "interrupted")) {
+        try (ChangeWriter interrupted = new ChangeWriter(gone, EngineInternals.writer(gone), "interrupted")) {
             assertThat(get(interrupted.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
                     .isEqualTo(WriteResult.TOO_LATE);
         }

@@ -36,7 +36,7 @@ class ClaimReconcilerTest {
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
 
-        new ClaimReconciler(store, lease, claimedTasks, mock(), mock()).reconcile();
+        new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock(), mock()).reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }

@@ -39,7 +39,7 @@ public final class EngineInternals {
             throws Exception {
         ClaimedTask claimed =
                 new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0, 0, List.of());
-        try (ChangeWriter writer = new ChangeWriter(store, "ha-durable-writer")) {
+        try (ChangeWriter writer = new ChangeWriter(store, writer(store), "ha-durable-writer")) {
             assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
                     .isEqualTo(ChangeWriter.WriteResult.WRITTEN);
         }
@@ -62,5 +62,10 @@ public final class EngineInternals {
             poller.poll();
             return result;
         }
+    }
+
+    /** Returns a writer that submits no failure handlers. */
+    static TaskWriter writer(TaskStore store) {
+        return (before, after) -> store.replace(after);
     }
 }

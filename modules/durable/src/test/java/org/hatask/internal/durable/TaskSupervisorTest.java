@@ -58,9 +58,16 @@ class TaskSupervisorTest {
     private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
     private final List<String> limited = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
-    private final TaskSupervisor supervisor =
-            new TaskSupervisor(store, lease, nanos::get, events::add, changed::incrementAndGet, limited::contains);
-    private final Housekeeper housekeeper = new Housekeeper(store, lease, RETENTION, nanos::get);
+    private final TaskSupervisor supervisor = new TaskSupervisor(
+            store,
+            EngineInternals.writer(store),
+            lease,
+            nanos::get,
+            events::add,
+            changed::incrementAndGet,
+            limited::contains);
+    private final Housekeeper housekeeper =
+            new Housekeeper(store, EngineInternals.writer(store), lease, RETENTION, nanos::get);
 
     private static Node node(String id, NodeState state) {
         return aNode(id, "incarnation-" + id).build().withState(state);
@@ -277,11 +284,17 @@ class TaskSupervisorTest {
         clock.ahead = Duration.ofMillis(10);
         TaskStore locked = new FlakyStore(store).lock("t2").store();
         TaskSupervisor other = new TaskSupervisor(
-                locked, lease, System::nanoTime, events::add, changed::incrementAndGet, limited::contains);
+                locked,
+                EngineInternals.writer(locked),
+                lease,
+                System::nanoTime,
+                events::add,
+                changed::incrementAndGet,
+                limited::contains);
         store.release(workerOf(OTHER));
 
         other.supervise();
-        new Housekeeper(locked, lease, RETENTION, System::nanoTime).runRound();
+        new Housekeeper(locked, EngineInternals.writer(locked), lease, RETENTION, System::nanoTime).runRound();
 
         assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
         assertThat(task("t2").state()).isEqualTo(TaskState.LEASED);
@@ -293,7 +306,13 @@ class TaskSupervisorTest {
         WorkerLease shorter =
                 new WorkerLease(store, new TaskStoreMonitor(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
         TaskSupervisor watching = new TaskSupervisor(
-                store, shorter, nanos::get, events::add, changed::incrementAndGet, limited::contains);
+                store,
+                EngineInternals.writer(store),
+                shorter,
+                nanos::get,
+                events::add,
+                changed::incrementAndGet,
+                limited::contains);
         shorter.renew();
         renewForOneLength(shorter);
         store.register(workerOf(OTHER), Duration.ofMinutes(1));

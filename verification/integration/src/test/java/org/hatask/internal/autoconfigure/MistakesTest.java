@@ -70,6 +70,7 @@ class MistakesTest {
     /** Properties that accept any text as a name or location. */
     private static final Set<String> FREE = Set.of(
             "ha.coordination.data-source",
+            "ha.durable.on-failure",
             "ha.link.ssl.bundle",
             "ha.node.zone",
             "ha.task-store.data-source",

@@ -165,8 +165,14 @@ public final class SimulatedSchedule {
                     LEASE,
                     process::nanoTime,
                     this::checkLease);
-            supervisor =
-                    new TaskSupervisor(workerStore, lease, process::nanoTime, event -> {}, () -> {}, task -> false);
+            supervisor = new TaskSupervisor(
+                    workerStore,
+                    EngineInternals.writer(workerStore),
+                    lease,
+                    process::nanoTime,
+                    event -> {},
+                    () -> {},
+                    task -> false);
             job = VERSIONS.get(started++ % VERSIONS.size());
             declared = new SchedulingNode(workerStore, cluster, event -> {}, job).declared;
         }

@@ -1,0 +1,200 @@
+package org.hatask.internal.durable;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.FailedTask;
+import org.hatask.TaskContext;
+import org.hatask.TaskException;
+import org.hatask.TaskState;
+import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskFlow;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Submits the failure handlers of tasks and scheduled runs. The store inserts a handler in the transaction that writes the failure, and
+ * only if that write passes its version check. Each failure therefore has exactly one handler. Thread-safe.
+ *
+ * @param ids supplies new task ids
+ */
+record FailureHandlers(
+        TaskStore store, TaskRegistry registry, ClusterState cluster, ArgumentCodec codec, Supplier<String> ids)
+        implements TaskWriter {
+
+    private static final Logger log = LoggerFactory.getLogger(FailureHandlers.class);
+
+    /** The signature of every handler. */
+    static final String SIGNATURE = "(" + FailedTask.class.getName() + ")void";
+
+    /**
+     * Ends the id of a task of the default handler, and of every task that follows from that task. The default handler ignores their
+     * failures. Otherwise a handler that submits an alert would loop for as long as alerts fail.
+     */
+    private static final String FROM_DEFAULT_HANDLER = "-after-failure";
+
+    /** Returns the id for a task that the current thread submits. */
+    static String submissionId(String newId) {
+        boolean inherits = TaskContext.find()
+                .filter(running -> running.taskId().endsWith(FROM_DEFAULT_HANDLER))
+                .isPresent();
+        return inherits ? newId + FROM_DEFAULT_HANDLER : newId;
+    }
+
+    @Override
+    public List<Boolean> replace(List<TaskRecord> before, List<TaskRecord> after) {
+        Map<String, TaskRecord> handlers = new HashMap<>();
+        for (int i = 0; i < after.size(); i++) {
+            TaskRecord run = before.get(i);
+            TaskRecord failed = after.get(i);
+            if (isNewFailure(run, failed)) {
+                handlerOf(run)
+                        .ifPresent(handler -> handlers.put(
+                                run.id(), record(handler, RecordedCall.of(run).context(), snapshot(run, failed))));
+            }
+        }
+        return handlers.isEmpty() ? store.replace(after) : store.replace(after, handlers);
+    }
+
+    /** Returns whether the change fails or parks a task, or ends the run of a schedule in one of these ways. */
+    static boolean isNewFailure(TaskRecord before, TaskRecord after) {
+        if (after.failure() == null || after.failedAt() == null) {
+            return false;
+        }
+        // Two failures may have the same time, so the state and the count of a schedule are compared too.
+        return !after.failedAt().equals(before.failedAt())
+                || (after.state() == TaskState.FAILED || after.state() == TaskState.PARKED)
+                        && after.state() != before.state()
+                || failedRuns(after) > failedRuns(before);
+    }
+
+    private static long failedRuns(TaskRecord task) {
+        Recurrence schedule = Recurrence.ofNullable(task);
+        return schedule == null ? 0 : schedule.totals().failed();
+    }
+
+    /** Prefers a task's own handler to a default handler, and then the declaration of this node to that of the submitting node. */
+    private Optional<HandlerReference> handlerOf(TaskRecord task) {
+        Optional<HandlerReference> stored =
+                Optional.ofNullable(task.onFailure()).flatMap(HandlerReference::parse);
+        if (stored.isEmpty() && task.onFailure() != null) {
+            log.warn(
+                    "The stored failure handler of task {} is corrupt and is ignored. Check who writes to the task store",
+                    task);
+        }
+        Optional<HandlerReference> declared =
+                registry.find(task.task()).flatMap(own -> HandlerReference.of(registry, own));
+        return Stream.concat(declared.stream(), stored.stream())
+                .filter(handler -> !handler.isDefault() || !task.id().endsWith(FROM_DEFAULT_HANDLER))
+                .sorted(Comparator.comparing(HandlerReference::isDefault))
+                .findFirst();
+    }
+
+    /** Reads the run from the record before the failure, because a schedule has advanced to its next time afterwards. */
+    private static FailureSnapshot snapshot(TaskRecord run, TaskRecord failed) {
+        boolean isScheduled = String.valueOf(run.key()).startsWith(Schedules.KEY);
+        int attempts = failed.attempt() - (isScheduled ? run.attemptsBefore() : 0);
+        return new FailureSnapshot(
+                TaskRuns.runId(run),
+                run.task(),
+                run.signature(),
+                isScheduled ? null : run.key(),
+                RecordedCall.of(run).arguments(),
+                Objects.requireNonNull(failed.failure()),
+                attempts,
+                attempts == 0 ? null : failed.lastNode(),
+                TaskRuns.scheduledTime(run).orElse(null),
+                Objects.requireNonNull(failed.failedAt()));
+    }
+
+    /** Submits the handler of a run that Spring's scheduler has started. Such a run has no record, so nothing else is written. */
+    void submitForUnstoredRun(TaskDefinition task, Instant scheduledTime, Throwable error) {
+        try {
+            HandlerReference.of(registry, task)
+                    .ifPresent(handler ->
+                            store.submit(List.of(record(handler, "", snapshot(task, scheduledTime, error)))));
+        } catch (RuntimeException e) {
+            log.error(
+                    "The failure handler of the run of task {} for {} could not be submitted, and may not run. Handle the failure by hand",
+                    task,
+                    scheduledTime,
+                    e);
+        }
+    }
+
+    private FailureSnapshot snapshot(TaskDefinition task, Instant scheduledTime, Throwable error) {
+        // The exception of a nested call names another task, and counts as thrown by this one.
+        TaskException call = error instanceof TaskException e && e.taskName().equals(task.name()) ? e : null;
+        TaskFailure.Kind kind = call == null
+                ? TaskFailure.Kind.THREW
+                : call instanceof TaskTimeoutException
+                        ? TaskFailure.Kind.TIMED_OUT
+                        : switch (call.outcome()) {
+                            case RAN -> TaskFailure.Kind.THREW;
+                            case MAY_HAVE_RUN -> TaskFailure.Kind.OUTCOME_UNKNOWN;
+                            case NOT_RUN -> TaskFailure.Kind.UNRUNNABLE;
+                        };
+        String exception =
+                kind == TaskFailure.Kind.THREW ? text(codec.writeError(task, Outcome.Failed.of(error))) : null;
+        return new FailureSnapshot(
+                task.name() + "@" + scheduledTime,
+                task.name(),
+                task.signature(),
+                null,
+                text(codec.writeArguments(task, new Object[0])),
+                new TaskFailure(kind, error.toString(), exception),
+                1,
+                call == null ? null : call.nodeId(),
+                scheduledTime,
+                store.now());
+    }
+
+    private static String text(byte[] json) {
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    /** Creates the record of a handler, with as much of the snapshot as fits into the store. */
+    private TaskRecord record(HandlerReference handler, String context, FailureSnapshot snapshot) {
+        Optional<TaskDefinition> own = registry.find(handler.task());
+        boolean fromDefault = handler.isDefault() || snapshot.id().endsWith(FROM_DEFAULT_HANDLER);
+        String id = ids.get() + (fromDefault ? FROM_DEFAULT_HANDLER : "");
+        TaskRecord record = null;
+        for (FailureSnapshot candidate : List.of(snapshot, snapshot.shortened(true), snapshot.shortened(false))) {
+            record = TaskRecord.submitted(
+                    id,
+                    own.map(task -> task.mostCommonName(cluster.view().members()))
+                            .orElse(handler.task()),
+                    SIGNATURE,
+                    new RecordedCall(context, TaskJson.writeSnapshot(candidate)).text(),
+                    snapshot.failedAt(),
+                    cluster.view().self().id(),
+                    null,
+                    Duration.ZERO,
+                    null,
+                    handler.maxAttempts());
+            if (store.fits(record)) {
+                break;
+            }
+        }
+        return Objects.requireNonNull(record)
+                .withFlow(new TaskFlow(null, handler.priority(), false, null))
+                .withOnFailure(own.map(task -> HandlerReference.describe(registry, task))
+                        .orElse(null));
+    }
+}

@@ -1,0 +1,255 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.Delivery.DURABLE;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.when;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.hatask.FailedTask.Reason;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** Tests {@code onFailure} and the default handler in running applications. */
+@HaClusterTest(nodes = 0, classes = OnFailureTest.Application.class)
+@Timeout(120)
+class OnFailureTest {
+
+    private static final Duration LONG = Duration.ofSeconds(40);
+    private static final List<FailedTask> HANDLED = new CopyOnWriteArrayList<>();
+    private static final List<FailedTask> ALERTS = new CopyOnWriteArrayList<>();
+    private static final Map<String, Boolean> STARTED = new ConcurrentHashMap<>();
+
+    record Order(long id, List<String> items) {}
+
+    static class SoldOut extends RuntimeException {
+        final long order;
+
+        SoldOut(long order) {
+            super("sold out");
+            this.order = order;
+        }
+    }
+
+    static class Jobs {
+
+        private final ObjectProvider<HaTasks> tasks;
+
+        Jobs(ObjectProvider<HaTasks> tasks) {
+            this.tasks = tasks;
+        }
+
+        @HaTask(name = "ship", delivery = DURABLE, onFailure = "failed", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+        public void ship(Order order, String note) {
+            throw new SoldOut(order.id());
+        }
+
+        @HaTask(name = "slow", delivery = DURABLE, onFailure = "failed", timeout = "100ms")
+        public void slow() throws InterruptedException {
+            new CountDownLatch(1).await();
+        }
+
+        @HaTask(name = "charge", delivery = DURABLE, onFailure = "failed", onNodeLoss = NodeLoss.FAIL)
+        public void charge() throws InterruptedException {
+            STARTED.put("charge", true);
+            new CountDownLatch(1).await();
+        }
+
+        @HaTask(name = "render", delivery = DURABLE, onFailure = "failed", requires = "gpu")
+        public void render() {}
+
+        @HaTask(name = "nightly", onFailure = "failed")
+        @Scheduled(cron = "${nightly:-}")
+        public void nightly() {
+            throw new SoldOut(0);
+        }
+
+        @HaTask(name = "late", onFailure = "failed", timeout = "100ms")
+        @Scheduled(cron = "${late:-}")
+        public void late() throws InterruptedException {
+            new CountDownLatch(1).await();
+        }
+
+        @HaTask(name = "mail", delivery = DURABLE)
+        public void mail() {
+            throw new IllegalStateException("The mail server is down");
+        }
+
+        @HaTask(name = "failed", delivery = DURABLE)
+        public void failed(FailedTask failed) {
+            HANDLED.add(failed);
+        }
+
+        @HaTask(name = "alert", delivery = DURABLE)
+        public void alert(FailedTask failed) {
+            ALERTS.add(failed);
+            tasks.getObject().submit("mail");
+            throw new IllegalStateException("The pager is down");
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Import(Jobs.class)
+    static class Application {
+
+        @Bean
+        @Primary
+        @ConditionalOnProperty("store")
+        TaskStore storeOfOneProcess(Environment environment) {
+            TaskStore store = spy(new MemoryTaskStore(Clock.systemUTC(), 100_000));
+            when(store.supportsFailureHandlers())
+                    .thenReturn(!"without-handlers".equals(environment.getProperty("store")));
+            when(store.supportsBatches()).thenReturn(false);
+            return store;
+        }
+    }
+
+    @BeforeEach
+    void reset() {
+        HANDLED.clear();
+        ALERTS.clear();
+        STARTED.clear();
+    }
+
+    private static FailedTask awaitHandled(String task) {
+        return await().atMost(LONG)
+                .until(
+                        () -> HANDLED.stream()
+                                .filter(failed -> failed.task().equals(task))
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    @Test
+    void everyKindOfFailureReachesTheHandlerOnceWithDefaultSettings(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        Order order = new Order(7, List.of("tea"));
+
+        DurableTask ship =
+                tasks.prepare("ship", order, null).idempotencyKey("order-7").submit();
+        tasks.submit("slow");
+        tasks.prepare("render").timeToLive(Duration.ofMillis(1)).submit();
+        tasks.cancel(tasks.submit("render").id());
+        tasks.submit("charge");
+        await().atMost(LONG).until(() -> STARTED.containsKey("charge"));
+
+        FailedTask thrown = awaitHandled("ship");
+        assertThat(thrown)
+                .extracting(
+                        FailedTask::id,
+                        FailedTask::idempotencyKey,
+                        FailedTask::reason,
+                        FailedTask::attempts,
+                        FailedTask::node)
+                .containsExactly(ship.id(), "order-7", Reason.THREW, 2, "n1");
+        assertThat(thrown.arguments()).containsExactly(order, null);
+        assertThat(thrown.exception())
+                .isInstanceOfSatisfying(SoldOut.class, e -> assertThat(e.order).isEqualTo(7));
+        assertThat(awaitHandled("slow").reason()).isEqualTo(Reason.TIMED_OUT);
+        assertThat(awaitHandled("render").reason()).isEqualTo(Reason.EXPIRED);
+
+        await().atMost(LONG)
+                .until(() -> tasks.list("failed", Set.of(TaskState.SUCCEEDED), null, 10)
+                                .size()
+                        == 3);
+        HaTasks survivor = cluster.add("n2").bean(HaTasks.class);
+        cluster.kill("n1");
+
+        assertThat(awaitHandled("charge"))
+                .extracting(FailedTask::reason, FailedTask::node)
+                .containsExactly(Reason.OUTCOME_UNKNOWN, "n1");
+        assertThat(survivor.list("failed", Set.of(), null, 10)).hasSize(4);
+    }
+
+    @Test
+    void storedSchedulesKeepTheirHandlerAndReportThePlannedTime(HaTestCluster cluster) {
+        HaTestNode node = cluster.add("n1", "nightly=* * * * * *");
+        node.bean(HaSchedules.class)
+                .put("ship", "daily", Timing.cron("* * * * * *", ZoneOffset.UTC), new Order(1, List.of()), "x");
+
+        FailedTask nightly = awaitHandled("nightly");
+
+        assertThat(nightly.id()).endsWith("@" + nightly.scheduledTime());
+        assertThat(nightly.exception()).isInstanceOf(SoldOut.class);
+        assertThat(awaitHandled("ship").arguments()).containsExactly(new Order(1, List.of()), "x");
+        assertThat(node.bean(TaskManager.class).list(new TaskQuery(null, Set.of(), null, 1000)))
+                .filteredOn(task -> task.recurrence() != null)
+                .extracting(TaskRecord::onFailure)
+                .containsExactly("own 1 0 failed", "own 1 0 failed");
+    }
+
+    @Test
+    void runsThatSpringFiresReachTheHandler(HaTestCluster cluster) {
+        cluster.add("n1", "store=memory", "nightly=* * * * * *", "late=* * * * * *");
+
+        assertThat(awaitHandled("nightly")).satisfies(failed -> {
+            assertThat(failed.exception()).isInstanceOf(SoldOut.class);
+            assertThat(failed.scheduledTime().getNano()).isZero();
+            assertThat(failed.arguments()).isEmpty();
+        });
+        assertThat(awaitHandled("late").reason()).isEqualTo(Reason.TIMED_OUT);
+    }
+
+    @Test
+    void theDefaultHandlerDoesNotLoopWhenItOrItsTasksFail(HaTestCluster cluster) {
+        HaTestNode node = cluster.add("n1", "ha.durable.on-failure=alert");
+        HaTasks tasks = node.bean(HaTasks.class);
+
+        String first = tasks.submit("mail").id();
+
+        await().atMost(LONG)
+                .until(() ->
+                        tasks.list(null, Set.of(TaskState.FAILED), null, 10).size() >= 3);
+        assertThat(tasks.list(null, Set.of(), null, 10))
+                .extracting(DurableTask::task)
+                .containsExactlyInAnyOrder("mail", "alert", "mail");
+        assertThat(ALERTS).extracting(FailedTask::id).containsExactly(first);
+
+        // A handler is also an ordinary task.
+        node.bean(Jobs.class).failed(ALERTS.get(0));
+        assertThat(awaitHandled("mail").exception()).hasMessage("The mail server is down");
+    }
+
+    @Test
+    void aStoreWithoutSupportFailsStartup(HaTestCluster cluster) {
+        assertThatThrownBy(() -> cluster.add("n1", "store=without-handlers"))
+                .hasStackTraceContaining("has onFailure, but the task store")
+                .hasStackTraceContaining("Set ha.task-store.type=jdbc, or remove onFailure");
+        assertThatThrownBy(() -> cluster.add("n2", "store=without-handlers", "ha.durable.on-failure=alert"))
+                .hasStackTraceContaining("ha.durable.on-failure is set, but the task store");
+        assertThatThrownBy(() -> cluster.add("n3", "store=memory", "ha.tasks.slow.then=mail"))
+                .hasStackTraceContaining("supports no batches");
+    }
+}
