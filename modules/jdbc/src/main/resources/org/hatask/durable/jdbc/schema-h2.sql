@@ -66,7 +66,7 @@ CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, op
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
--- Finished tasks.
+-- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
@@ -105,7 +105,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     update_key       VARCHAR,
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END),
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END),
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
@@ -186,6 +187,31 @@ CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_un
 CREATE TABLE IF NOT EXISTS ha_task_lock (
     cluster          VARCHAR NOT NULL,
     PRIMARY KEY (cluster)
+);
+
+-- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
+CREATE TABLE IF NOT EXISTS ha_task_batch (
+    cluster          VARCHAR NOT NULL,
+    id               VARCHAR NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    state            VARCHAR NOT NULL,
+    owner            VARCHAR,
+    created_at       BIGINT NOT NULL,
+    check_at         BIGINT NOT NULL,
+    details          CLOB NOT NULL,
+    details_key      VARCHAR
+);
+CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at);
+CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_batch_owner ON ha_task_batch (cluster, owner);
+
+-- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
+CREATE TABLE IF NOT EXISTS ha_task_chunk (
+    cluster          VARCHAR NOT NULL,
+    id               VARCHAR NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    details          CLOB NOT NULL,
+    details_key      VARCHAR
 );
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.

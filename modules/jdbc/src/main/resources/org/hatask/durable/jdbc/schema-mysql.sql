@@ -66,7 +66,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Finished tasks.
+-- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
@@ -105,7 +105,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
@@ -188,6 +189,31 @@ CREATE TABLE IF NOT EXISTS ha_task_lock (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     PRIMARY KEY (cluster)
 ) ENGINE = InnoDB;
+
+-- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
+CREATE TABLE IF NOT EXISTS ha_task_batch (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    state            VARCHAR(100) NOT NULL,
+    owner            VARCHAR(100),
+    created_at       BIGINT NOT NULL,
+    check_at         BIGINT NOT NULL,
+    details          LONGTEXT NOT NULL,
+    details_key      VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    INDEX ha_task_batch_due (cluster, check_at),
+    INDEX ha_task_batch_state (cluster, state, created_at, id),
+    INDEX ha_task_batch_owner (cluster, owner)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
+-- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
+CREATE TABLE IF NOT EXISTS ha_task_chunk (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    details          LONGTEXT NOT NULL,
+    details_key      VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (

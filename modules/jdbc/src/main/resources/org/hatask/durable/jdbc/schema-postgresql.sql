@@ -68,7 +68,7 @@ CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, fail
 -- The condition is always true and keeps the planner from choosing this index for a claim when statistics are stale.
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
--- Finished tasks.
+-- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
@@ -107,7 +107,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     update_key       TEXT,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NULL THEN ended_at END) STORED,
+    retained_since   BIGINT GENERATED ALWAYS AS (CASE
+        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
@@ -191,6 +192,31 @@ CREATE TABLE IF NOT EXISTS ha_task_lock (
     cluster          TEXT COLLATE "C" NOT NULL,
     PRIMARY KEY (cluster)
 );
+
+-- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
+CREATE TABLE IF NOT EXISTS ha_task_batch (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    state            TEXT COLLATE "C" NOT NULL,
+    owner            TEXT COLLATE "C",
+    created_at       BIGINT NOT NULL,
+    check_at         BIGINT NOT NULL,
+    details          TEXT NOT NULL,
+    details_key      TEXT
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
+CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at) WHERE check_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at, id) WHERE state IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_batch_owner ON ha_task_batch (cluster, owner) WHERE owner IS NOT NULL;
+
+-- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
+CREATE TABLE IF NOT EXISTS ha_task_chunk (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    version          BIGINT NOT NULL,
+    details          TEXT NOT NULL,
+    details_key      TEXT
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 
 -- The schema versions that these tables are compatible with. A node refuses to start if its version is not listed.
 CREATE TABLE IF NOT EXISTS ha_task_schema (

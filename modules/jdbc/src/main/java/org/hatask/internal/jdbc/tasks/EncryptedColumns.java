@@ -3,12 +3,16 @@ package org.hatask.internal.jdbc.tasks;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,9 @@ final class EncryptedColumns {
 
     static final String ARGUMENTS_KEY = "arguments_key";
     static final String UPDATE_KEY = "update_key";
+
+    /** The id of the key of the column {@code details}, which is the only encrypted column of a batch and of a chunk. */
+    static final String DETAILS_KEY = "details_key";
 
     /** The columns that are encrypted. */
     static final List<String> NAMES = List.of(
@@ -79,12 +86,13 @@ final class EncryptedColumns {
         return accepts(row.getString(ARGUMENTS_KEY)) && accepts(row.getString(UPDATE_KEY));
     }
 
-    /** Returns the SQL condition that is equivalent to {@link #accepts(ResultSet)}. */
-    String condition() {
+    /** Returns the SQL condition that this node {@linkplain #accepts(String) accepts} the key ids in these columns. */
+    String condition(String... keyColumns) {
         String ids = Stream.concat(sealer.keyIds().stream(), mode == Mode.ON ? Stream.of() : Stream.of("none"))
                 .collect(Collectors.joining("', '", "('", "')"));
-        return "COALESCE(" + ARGUMENTS_KEY + ", 'none') IN " + ids + " AND COALESCE(" + UPDATE_KEY + ", 'none') IN "
-                + ids;
+        return Stream.of(keyColumns)
+                .map(column -> "COALESCE(" + column + ", 'none') IN " + ids)
+                .collect(Collectors.joining(" AND "));
     }
 
     /** Returns whether accepted values with this key id must be re-encrypted with the current key. */
@@ -145,8 +153,36 @@ final class EncryptedColumns {
         int split = hasSummary(column) ? stored.indexOf(SUMMARY_END) : -1;
         boolean summary = !whole && split >= 0;
         String associatedData = RowIdentity.of(row).associatedData(summary ? column + SUMMARY_COLUMN_SUFFIX : column);
-        byte[] encrypted = decode(summary ? stored.substring(0, split) : stored.substring(split + 1));
-        return sealer.open(keyId, associatedData, encrypted)
+        return decrypt(
+                keyId, associatedData, column, summary ? stored.substring(0, split) : stored.substring(split + 1));
+    }
+
+    /** Returns the parameters {@code details} and {@code key} for the batch or chunk with this id. */
+    Map<String, Object> writeDetails(String id, String details) {
+        return mode == Mode.OFF
+                ? Map.of(
+                        "details",
+                        Objects.requireNonNull(KeyText.write(details)),
+                        "key",
+                        SqlSession.nullable(null, Types.VARCHAR))
+                : Map.of("details", encrypt("details/" + id, details), "key", currentKey());
+    }
+
+    /**
+     * Returns the details of a batch or chunk whose key id this node accepts.
+     *
+     * @throws IllegalArgumentException if the value fails authentication
+     */
+    String readDetails(ResultSet row) throws SQLException {
+        String stored = row.getString("details");
+        String keyId = row.getString(DETAILS_KEY);
+        return keyId == null
+                ? Objects.requireNonNull(KeyText.read(stored))
+                : decrypt(keyId, "details/" + row.getString("id"), "details", stored);
+    }
+
+    private String decrypt(String keyId, String associatedData, String column, String base64) {
+        return sealer.open(keyId, associatedData, decode(base64))
                 .map(value -> new String(value, StandardCharsets.UTF_8))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "its column " + column + " was changed or copied without the encryption key"));

@@ -6,6 +6,7 @@ import java.sql.Types;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -17,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supports changes of the encryption key. Re-encrypts the task rows that have an older key or none, and counts the open
+ * Supports changes of the encryption key. Re-encrypts the rows that have an older key or none, and counts the open
  * (unfinished) tasks for which this node has no key.
  *
  * <p>A <em>pass</em> scans the rows from the first id to the last, one limited batch at a time. A node is <em>in
- * transition</em> if it has several keys or accepts unencrypted rows. A pass then covers the task table and the history
- * table without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of the task
+ * transition</em> if it has several keys or accepts unencrypted rows. A pass then covers each {@link Table}
+ * without a pause between batches. Otherwise no row needs rewriting, and the scan reads one batch of the task
  * table after each pause. The lock of this object guards the state of the pass.
  */
 final class EncryptionKeyScan {
@@ -38,7 +39,7 @@ final class EncryptionKeyScan {
 
     /** Includes the rows of other clusters, so that the query reads no more rows than the limit. */
     private static final String NEXT_ROWS =
-            "{first :atMost SELECT cluster, id, arguments_key, update_key FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
+            "{first :atMost SELECT cluster, id, {keyIds} FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
 
     private static final String READ_VALUES = "SELECT id, task, idempotency_key, version, arguments_key, update_key, "
             + String.join(", ", EncryptedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
@@ -47,6 +48,24 @@ final class EncryptionKeyScan {
             + EncryptedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
             + ", arguments_key = :key, update_key = :key WHERE id = :id AND version = :version";
 
+    private static final String READ_DETAILS =
+            "SELECT id, version, details, details_key FROM {table} WHERE id = :id AND {decryptableDetails}";
+
+    private static final String WRITE_DETAILS =
+            "UPDATE {table} SET details = :details, details_key = :key WHERE id = :id AND version = :version";
+
+    /** The tables with encrypted values, in the order of a pass. Each name is that of a placeholder. */
+    private enum Table {
+        TASKS,
+        HISTORY,
+        BATCHES,
+        CHUNKS;
+
+        boolean holdsTasks() {
+            return this == TASKS || this == HISTORY;
+        }
+    }
+
     private final TaskStoreConnections connections;
     private final JdbcStoreSettings settings;
     private final LongSupplier nanoTime;
@@ -54,7 +73,7 @@ final class EncryptionKeyScan {
 
     private long dueNanos;
     private long readingNanos;
-    private boolean inHistory;
+    private Table table = Table.TASKS;
     private String lastId = "";
     private long withoutKeyInPass;
     private long outdatedInPass;
@@ -98,9 +117,9 @@ final class EncryptionKeyScan {
         updateWithoutKey(Math.max(withoutKey, withoutKeyInPass));
         if (endOfTable) {
             lastId = "";
-            // In transition the history follows the task table. In all other cases the pass is complete.
-            inHistory = inTransition && !inHistory;
-            if (!inHistory) {
+            // In transition the other tables follow the task table. In all other cases the pass is complete.
+            table = Table.values()[inTransition ? (table.ordinal() + 1) % Table.values().length : 0];
+            if (table == Table.TASKS) {
                 finishPass();
                 return false;
             }
@@ -125,7 +144,7 @@ final class EncryptionKeyScan {
                 continue;
             }
             if (!columns.accepts(row.arguments()) || !columns.accepts(row.update())) {
-                withoutKeyInPass += inHistory ? 0 : 1;
+                withoutKeyInPass += table == Table.TASKS ? 1 : 0;
             } else if (columns.isOutdated(row.arguments()) || columns.isOutdated(row.update())) {
                 rewritten++;
                 outdatedInPass++;
@@ -146,12 +165,13 @@ final class EncryptionKeyScan {
     private boolean rewrite(SqlSession session, String id) throws SQLException {
         List<Map<String, Object>> found;
         try {
-            found = session.query(inCurrentTable(READ_VALUES), Map.of("id", id), this::reencrypt);
+            found = session.query(
+                    inCurrentTable(table.holdsTasks() ? READ_VALUES : READ_DETAILS), Map.of("id", id), this::reencrypt);
         } catch (IllegalArgumentException e) {
             return false;
         }
         for (Map<String, Object> values : found) {
-            session.update(inCurrentTable(WRITE_VALUES), values);
+            session.update(inCurrentTable(table.holdsTasks() ? WRITE_VALUES : WRITE_DETAILS), values);
         }
         return true;
     }
@@ -160,6 +180,10 @@ final class EncryptionKeyScan {
         EncryptedColumns columns = connections.encryptedColumns();
         Map<String, Object> values = new HashMap<>(
                 Map.of("id", row.getString("id"), "version", row.getLong("version"), "key", columns.currentKey()));
+        if (!table.holdsTasks()) {
+            values.putAll(columns.writeDetails(row.getString("id"), columns.readDetails(row)));
+            return values;
+        }
         for (String column : EncryptedColumns.NAMES) {
             String value =
                     columns.encrypt(EncryptedColumns.RowIdentity.of(row), column, columns.read(row, column, true));
@@ -169,7 +193,8 @@ final class EncryptionKeyScan {
     }
 
     private String inCurrentTable(String sql) {
-        return sql.replace("{table}", inHistory ? "{history}" : "{tasks}");
+        return sql.replace("{table}", "{" + table.name().toLowerCase(Locale.ROOT) + "}")
+                .replace("{keyIds}", table.holdsTasks() ? "arguments_key, update_key" : "details_key, details_key");
     }
 
     private void finishPass() {

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.BatchState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.ClaimDispatcher;
 import org.hatask.internal.durable.PayloadLimit;
@@ -26,6 +27,9 @@ import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.BatchRecord;
+import org.hatask.spi.ChildCounts;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.FailedRun;
 import org.hatask.spi.LimitOverride;
@@ -124,6 +128,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
     private final EncryptionKeyScan keyScan;
     private final OverrideTable overrides;
     private final JdbcFlowControl flowControl;
+    private final BatchTables batches;
+    private final BatchQueries batchQueries;
     private final ClaimDispatcher claims;
     private final GroupCommit groupCommit = new GroupCommit(this::insert);
 
@@ -167,6 +173,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
                 this::claimPlain,
                 flowControl::claim);
         queries = new TaskQueries(connections, quarantine);
+        batches = new BatchTables(connections, updates);
+        batchQueries = new BatchQueries(connections, quarantine);
     }
 
     @Override
@@ -480,6 +488,63 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
         overrides.write(name, override);
     }
 
+    // Batches
+
+    @Override
+    public boolean supportsBatches() {
+        return true;
+    }
+
+    @Override
+    public boolean changeBatch(BatchChange change) {
+        return batches.change(change);
+    }
+
+    @Override
+    public void submitBatch(BatchRecord batch) {
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        if (joinable == null) {
+            changeBatch(BatchChange.of(batch));
+        } else {
+            joinable.write(batch.id(), session -> batches.write(session, batch));
+        }
+    }
+
+    @Override
+    public void deleteBatch(BatchRecord batch) {
+        batches.delete(batch);
+    }
+
+    @Override
+    public List<BatchRecord> findBatches(Collection<String> ids) {
+        return batchQueries.find(ids);
+    }
+
+    @Override
+    public List<BatchRecord> dueBatches(Instant until, int atMost) {
+        return batchQueries.due(until, atMost);
+    }
+
+    @Override
+    public List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        return batchQueries.list(states, after, atMost);
+    }
+
+    @Override
+    public Map<BatchState, Integer> countBatches(String owner) {
+        return batchQueries.count(owner);
+    }
+
+    @Override
+    public Optional<String> chunk(String batchId, int number) {
+        return batches.chunk(batchId, number);
+    }
+
+    @Override
+    public ChildCounts countChildren(String batchId, int from, int to) {
+        return batchQueries.countChildren(batchId, from, to);
+    }
+
     // Operators
 
     @Override
@@ -502,7 +567,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Init
 
     @Override
     public TaskCounts counts() {
-        return queries.counts(withoutKey());
+        return queries.counts(withoutKey() + batchQueries.countUnreadable());
     }
 
     @Override

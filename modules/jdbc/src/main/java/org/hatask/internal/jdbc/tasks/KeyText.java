@@ -3,7 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import org.hatask.spi.TaskFlow;
 import org.jspecify.annotations.Nullable;
 
-/** Converts a {@linkplain TaskFlow#key task key} to and from its column. The character NUL, which PostgreSQL rejects, is escaped. */
+/** Converts a {@linkplain TaskFlow#key task key}, or the details of a batch, to and from its column. The character NUL, which PostgreSQL rejects, is escaped. */
 final class KeyText {
 
     static final String COLUMN = "task_key";

@@ -11,6 +11,7 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.spi.BatchIds;
 import org.hatask.spi.TaskRecord;
 
 /**
@@ -45,16 +46,26 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .replace("{byTime}", "{index ended}")
             .replace("{since}", "ended_at");
 
+    /** The schema scripts repeat this condition for the column {@code retained_since}. */
+    private static final String NOT_IN_A_BATCH = "(LEFT(id, %d) <> '%s' OR CHAR_LENGTH(id) <> %d)"
+            .formatted(BatchIds.PREFIX.length(), BatchIds.PREFIX, BatchIds.MEMBER_ID_LENGTH);
+
+    private static final String LOCK_BY_ID = """
+            SELECT id, task, idempotency_key FROM %%s {primaryKey}
+            WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} AND {filter %s} ORDER BY id FOR UPDATE
+            """.formatted(FINISHED_CONDITION);
+
     private static final String LOCK_FINISHED = "SELECT id " + LOCK_IN_TASKS.replace("{condition}", "");
 
     /**
      * Locks the tasks whose retention period is over. A task with an {@linkplain TaskRecord#failedAt unresolved
-     * failure} is kept.
+     * failure} is kept, and so is a member of a batch.
      */
     private static final String LOCK_EXPIRED = "SELECT id, task, idempotency_key "
-            + LOCK_IN_TASKS.replace("{condition}", "AND ended_at < :before AND failed_at IS NULL");
+            + LOCK_IN_TASKS.replace(
+                    "{condition}", "AND ended_at < :before AND failed_at IS NULL AND " + NOT_IN_A_BATCH);
 
-    /** The column {@code retained_since} is null for a task with an unresolved failure. */
+    /** The column {@code retained_since} is null for the tasks that are kept. */
     private static final String LOCK_EXPIRED_IN_HISTORY = "SELECT id, task, idempotency_key "
             + LOCK_OLDEST
                     .replace("{table}", "{history}")
@@ -120,27 +131,38 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
      * Moves a changed task from the history back to the task table, if the history row still has the task's version.
      */
     boolean moveBack(TaskRecord changed) {
-        return connections.runInTransaction(session -> {
-            Map<String, ?> row = Map.of("id", changed.id(), "version", changed.version());
-            // The task keeps its place in the order of its key.
-            Map<String, Long> positions = new HashMap<>();
-            if (Lane.hasKey(changed.flow())) {
-                session.query(POSITION, row, found -> found.getLong(1))
-                        .forEach(place -> positions.put(changed.id(), place));
-            }
-            if (session.update(DELETE_FOR_RETRY, row) == 0) {
-                return false;
-            }
-            TaskInsertion.insert(session, List.of(changed), positions, connections.encryptedColumns());
-            LaneSignals.write(session, List.of(changed));
-            return true;
-        });
+        return connections.runInTransaction(session -> moveBack(session, changed));
+    }
+
+    boolean moveBack(SqlSession session, TaskRecord changed) throws SQLException {
+        Map<String, ?> row = Map.of("id", changed.id(), "version", changed.version());
+        // The task keeps its place in the order of its key.
+        Map<String, Long> positions = new HashMap<>();
+        if (Lane.hasKey(changed.flow())) {
+            session.query(POSITION, row, found -> found.getLong(1))
+                    .forEach(place -> positions.put(changed.id(), place));
+        }
+        if (session.update(DELETE_FOR_RETRY, row) == 0) {
+            return false;
+        }
+        TaskInsertion.insert(session, List.of(changed), positions, connections.encryptedColumns());
+        LaneSignals.write(session, List.of(changed));
+        return true;
     }
 
     /** Deletes tasks that finished before the time, and their idempotency keys. Returns the number of tasks. */
     int prune(Instant before, int atMost) {
         int pruned = prune(LOCK_EXPIRED_IN_HISTORY, DELETE_FROM_HISTORY, before, atMost);
         return pruned + prune(LOCK_EXPIRED, DELETE, before, atMost - pruned);
+    }
+
+    /** Deletes the finished tasks among these ids. */
+    static void deleteFinished(SqlSession session, List<String> ids) throws SQLException {
+        for (List<String> part : SqlSession.partition(ids)) {
+            // In this order, a task that moves to the history meanwhile is not missed.
+            pruneBatch(session, LOCK_BY_ID.formatted("{tasks}"), DELETE, Map.of("ids", part));
+            pruneBatch(session, LOCK_BY_ID.formatted("{history}"), DELETE_FROM_HISTORY, Map.of("ids", part));
+        }
     }
 
     private int prune(String lockSql, String deleteSql, Instant before, int atMost) {

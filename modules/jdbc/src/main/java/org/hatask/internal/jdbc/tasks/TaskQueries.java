@@ -139,7 +139,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             + " AND (failed_at IS NOT NULL OR state NOT IN ('UNREADABLE:SUCCEEDED', 'UNREADABLE:FAILED', 'UNREADABLE:CANCELLED'))"
             + " ORDER BY id";
 
-    private static final String BEFORE_POSITION = """
+    static final String BEFORE_POSITION = """
             AND submitted_at <= :time
             {postgresql AND (submitted_at, id) < (:time, :id)}
             {mysql AND (submitted_at < :time OR id < :id)} {h2 AND (submitted_at < :time OR id < :id)}
@@ -158,10 +158,11 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
     }
 
-    TaskCounts counts(long withoutKey) {
+    /** @param otherUnreadable the number of unreadable records that the states of the tasks do not show */
+    TaskCounts counts(long otherUnreadable) {
         record Count(String state, long tasks) {}
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
-        long unreadable = withoutKey;
+        long unreadable = otherUnreadable;
         for (String task : names()) {
             Map<String, ?> parameters = Map.of("task", task, "atMost", TaskCounts.CAP);
             for (Count count :

@@ -36,6 +36,8 @@ final class TaskTables {
             "SELECT cluster, key_hash, queue, turn, due_at, limits FROM {lanes} WHERE 1 = 0",
             "SELECT cluster, id, lane, due_at FROM {signals} WHERE 1 = 0",
             "SELECT cluster, rate, last_start, keep_until FROM {rates} WHERE 1 = 0",
+            "SELECT cluster, id, version, state, owner, created_at, check_at, details, details_key FROM {batches} WHERE 1 = 0",
+            "SELECT cluster, id, version, details, details_key FROM {chunks} WHERE 1 = 0",
             "SELECT cluster FROM {lock} WHERE 1 = 0",
             "SELECT cluster, limit_name, concurrency, rate_count, rate_period FROM {overrides} WHERE 1 = 0");
 
@@ -56,6 +58,7 @@ final class TaskTables {
         String now = clockOffset.isZero()
                 ? database.nowExpression()
                 : "(" + database.nowExpression() + " + " + clockOffset.toMillis() + ")";
+        EncryptedColumns encrypted = new EncryptedColumns(settings);
         return new SqlDialect(
                 database,
                 table,
@@ -70,6 +73,8 @@ final class TaskTables {
                         Map.entry("rates", table + "_rate"),
                         Map.entry("lock", table + "_lock"),
                         Map.entry("overrides", table + "_override"),
+                        Map.entry("batches", table + "_batch"),
+                        Map.entry("chunks", table + "_chunk"),
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),
@@ -78,7 +83,10 @@ final class TaskTables {
                         Map.entry("earliest", "-" + Long.MAX_VALUE),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                         Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
-                        Map.entry("decryptable", new EncryptedColumns(settings).condition()),
+                        Map.entry(
+                                "decryptable",
+                                encrypted.condition(EncryptedColumns.ARGUMENTS_KEY, EncryptedColumns.UPDATE_KEY)),
+                        Map.entry("decryptableDetails", encrypted.condition(EncryptedColumns.DETAILS_KEY)),
                         Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {now})")));
     }
 

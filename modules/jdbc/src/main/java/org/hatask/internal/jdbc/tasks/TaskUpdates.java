@@ -106,6 +106,19 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         return List.of(results);
     }
 
+    /** Writes the tasks in the given transaction, and skips those with an outdated version. Finished tasks move to the history later. */
+    void replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
+        List<TaskRecord> sorted =
+                changed.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
+        LaneSignals.write(session, sorted);
+        List<Boolean> written = lockAndUpdate(session, sorted);
+        for (int i = 0; i < sorted.size(); i++) {
+            if (!written.get(i)) {
+                history.moveBack(session, sorted.get(i));
+            }
+        }
+    }
+
     private List<Boolean> writeToTaskTable(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
         // One statement can change a row only once, so the PostgreSQL statements need a batch without repeated ids.
         if (connections.database() == Database.POSTGRESQL && distinctIds(sorted).size() == sorted.size()) {

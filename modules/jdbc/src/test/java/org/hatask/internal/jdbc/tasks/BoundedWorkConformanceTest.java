@@ -16,8 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.assertj.core.api.SoftAssertions;
+import org.hatask.BatchState;
 import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
@@ -28,6 +30,9 @@ import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.ChildCounts;
 import org.hatask.spi.ClaimRequest;
 import org.hatask.spi.Lease;
 import org.hatask.spi.Rate;
@@ -225,6 +230,60 @@ abstract class BoundedWorkConformanceTest {
         softly.assertAll();
     }
 
+    @ParameterizedTest
+    @EnumSource
+    @Proof
+    void noOperationReadsAllChildrenOrAllBatches(Statistics statistics) {
+        createTables();
+        if (statistics == Statistics.WHILE_EMPTY) {
+            analyze();
+        }
+        insertBatches("due", 5, "RUNNING", "'few'", "n");
+        insert("ha_task", "waiting", 5, "PENDING", Map.of());
+        insert("ha_task_history", "plain", 5, "SUCCEEDED", Map.of("ended_at", "" + (NOW - 1000)));
+        if (statistics == Statistics.WHILE_SMALL) {
+            analyze();
+        }
+        String batch = BatchIds.PREFIX + "0".repeat(24);
+        String child = "CONCAT('" + batch + ".', LPAD(CONCAT(%s, ''), 10, '0'))";
+        insert("ha_task", "", BACKLOG, "PENDING", Map.of("id", child.formatted("2 * n + 1")));
+        insert("ha_task_history", "", BACKLOG, "SUCCEEDED", Map.of("id", child.formatted("2 * n"), "ended_at", "n"));
+        insertBatches("finished", BACKLOG, "SUCCEEDED", "'many'", "" + TOMORROW);
+        insertBatches("overdue", BACKLOG, "RUNNING", "NULL", "n + 100");
+        if (statistics == Statistics.CURRENT) {
+            analyze();
+        }
+
+        measure("count of children", 1000, store -> assertThat(store.countChildren(batch, 1000, 1200))
+                .isEqualTo(new ChildCounts(100, 100, 0, 0)));
+        measure("no due batch", 50, store -> assertThat(store.dueBatches(Instant.EPOCH, 20))
+                .isEmpty());
+        measure("due batches", 200, store -> assertThat(store.dueBatches(store.now(), 20))
+                .hasSize(20));
+        TaskQuery.Position middle = new TaskQuery.Position(Instant.ofEpochMilli(BACKLOG / 2), "x");
+        measure("later page of batches", 400, store -> assertThat(store.listBatches(Set.of(), middle, 20))
+                .hasSize(20));
+        measure("batches in a rare state", 50, store -> assertThat(
+                        store.listBatches(Set.of(BatchState.FAILED), null, 20))
+                .isEmpty());
+        measure("batches of an owner", 100, store -> assertThat(store.countBatches("few"))
+                .isEqualTo(Map.of(BatchState.RUNNING, 5)));
+        measure("prune behind children", 200, store -> assertThat(store.prune(store.now(), 50))
+                .isEqualTo(5));
+        List<String> children =
+                IntStream.range(0, 100).mapToObj(i -> BatchIds.child(batch, i)).toList();
+        measure("deletion of children", 1000, store -> assertThat(store.changeBatch(
+                        BatchChange.of(store.findBatches(List.of("due1")).get(0))
+                                .withDeletedTasks(children)))
+                .isTrue());
+        softly.assertAll();
+    }
+
+    private void insertBatches(String prefix, int count, String state, String owner, String checkAt) {
+        jdbc.execute("INSERT INTO ha_task_batch SELECT 'shop', CONCAT('%s', n), 1, '%s', %s, n, %s, '', NULL FROM %s"
+                .formatted(prefix, state, owner, checkAt, numbers(count)));
+    }
+
     private void insertKeyed(String prefix, int count, String keyHash, String queue) {
         insert(
                 "ha_task",
@@ -313,14 +372,14 @@ abstract class BoundedWorkConformanceTest {
     }
 
     private void createTables() {
-        List.of("", "_history", "_key", "_worker", "_paused", "_lane", "_signal", "_rate", "_lock")
+        List.of("", "_history", "_key", "_worker", "_paused", "_lane", "_signal", "_rate", "_lock", "_batch")
                 .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
         byte[] script = JdbcTaskStoreConformanceTest.settings()
                 .schema()
                 .script(database)
                 .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
-        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate")
+        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate", "ha_task_batch")
                 .forEach(this::disableAutomaticStatistics);
     }
 

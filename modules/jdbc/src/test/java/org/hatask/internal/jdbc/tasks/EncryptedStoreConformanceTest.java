@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.BatchState;
 import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.Timing;
@@ -27,6 +30,8 @@ import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.BatchRecord;
 import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskFlow;
@@ -67,7 +72,19 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         store = open(Mode.ON, KEY);
-        Stream.of("", "_history", "_key", "_worker", "_paused", "_override", "_lane", "_signal", "_rate", "_lock")
+        Stream.of(
+                        "",
+                        "_history",
+                        "_key",
+                        "_worker",
+                        "_paused",
+                        "_override",
+                        "_lane",
+                        "_signal",
+                        "_rate",
+                        "_lock",
+                        "_batch",
+                        "_chunk")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         return store;
     }
@@ -150,10 +167,12 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                         tasks.stream().map(TaskRecord::summary).toList());
     }
 
-    /** Returns both tables as a reader of a backup sees them, with Base64 decoded as well. */
+    /** Returns the tables as a reader of a backup sees them, with Base64 decoded as well. */
     private String dump() {
         String tables = jdbc.queryForList("SELECT * FROM ha_task ORDER BY id") + ""
-                + jdbc.queryForList("SELECT * FROM ha_task_history ORDER BY id");
+                + jdbc.queryForList("SELECT * FROM ha_task_history ORDER BY id")
+                + jdbc.queryForList("SELECT * FROM ha_task_batch ORDER BY id")
+                + jdbc.queryForList("SELECT * FROM ha_task_chunk ORDER BY id");
         return tables
                 + Pattern.compile("(?:[A-Za-z0-9+/]{4}){6,}+")
                         .matcher(tables)
@@ -310,6 +329,42 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                         .containsExactly(ended.withVersion(ended.version() + 1));
             }
         }
+    }
+
+    /** Stores a due batch whose details and whose chunks 0 and 1 are the secret. */
+    private static BatchRecord stageSecret(TaskStore to, String id) {
+        BatchRecord batch = new BatchRecord(id, 0, BatchState.STAGING, null, to.now(), Instant.EPOCH, SECRET);
+        assertThat(to.changeBatch(BatchChange.of(batch).withChunks(Map.of(0, SECRET, 1, SECRET))))
+                .isTrue();
+        return batch.withVersion(1);
+    }
+
+    @Test
+    void batchesAndChunksAreEncryptedAndFollowAChangeOfTheKey() {
+        BatchRecord old = stageSecret(open(Mode.ON, OLD), "old");
+        assertThat(dump()).doesNotContain(SECRET);
+        BatchRecord plain = stageSecret(open(Mode.OFF), "plain");
+        assertThat(store.dueBatches(store.now(), 10)).isEmpty();
+        assertThat(store.counts().unreadable()).isEqualTo(2);
+        assertThatThrownBy(() -> store.chunk("old", 0)).hasMessageContaining("ha.security.accepted-keys");
+
+        scan(open(Mode.ACCEPT_UNENCRYPTED, KEY, OLD));
+
+        assertThat(dump()).doesNotContain(SECRET);
+        assertThat(store.dueBatches(store.now(), 10)).containsExactlyInAnyOrder(old, plain);
+        assertThat(store.chunk("old", 0)).contains(SECRET);
+        assertThat(store.chunk("plain", 1)).contains(SECRET);
+    }
+
+    @Test
+    void aBatchOrChunkThatWasMovedIsNotRead() {
+        stageSecret(store, "one");
+        jdbc.update("UPDATE ha_task_batch SET id = 'two'");
+        jdbc.update("UPDATE ha_task_chunk SET id = 'one/2' WHERE id = 'one/1'");
+
+        assertThat(store.findBatches(List.of("two"))).isEmpty();
+        assertThat(store.counts().unreadable()).isOne();
+        assertThat(store.chunk("one", 2)).isEmpty();
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,10 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.core.io.ByteArrayResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -65,12 +62,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     @Override
     protected TaskStore newStore() {
-        byte[] script = settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
-        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(pool);
-        // Faster than dropping the tables.
-        JdbcTaskStoreConformanceTest.TABLES.stream()
-                .filter(table -> table.startsWith("ha_task") && !table.endsWith("_schema"))
-                .forEach(table -> jdbc.execute("DELETE FROM " + table));
+        JdbcTaskStoreConformanceTest.emptyTables(pool, database);
         return store;
     }
 

@@ -83,6 +83,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             "ha_task_rate",
             "ha_task_lock",
             "ha_task_override",
+            "ha_task_batch",
+            "ha_task_chunk",
             "ha_task_schema",
             "application");
 
@@ -112,6 +114,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         made.setMaximumPoolSize(12);
         made.setMinimumIdle(0);
         return made;
+    }
+
+    /** Creates the missing tables and deletes all rows, which is faster than dropping the tables. */
+    static void emptyTables(DataSource dataSource, Database database) {
+        byte[] script = settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
+        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
+        TABLES.stream()
+                .filter(table -> table.startsWith("ha_task") && !table.endsWith("_schema"))
+                .forEach(table -> new JdbcTemplate(dataSource).execute("DELETE FROM " + table));
     }
 
     @Override
@@ -1158,7 +1169,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 "ha_task_signal",
                 "ha_task_rate",
                 "ha_task_lock",
-                "ha_task_override"
+                "ha_task_override",
+                "ha_task_batch",
+                "ha_task_chunk"
             })
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {
         jdbc.execute("DROP TABLE " + table);

@@ -1,0 +1,16 @@
+package org.hatask.internal.jdbc.tasks;
+
+import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+@Proof
+class MariaDbBatchTest extends JdbcBatchConformanceTest {
+
+    MariaDbBatchTest(DatabaseServer server) {
+        super(Database.MYSQL, server.dataSource(""));
+    }
+}

@@ -1,0 +1,14 @@
+package org.hatask.internal.jdbc.tasks;
+
+import org.hatask.internal.jdbc.Database;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlBatchTest extends JdbcBatchConformanceTest {
+
+    PostgreSqlBatchTest(DatabaseServer server) {
+        super(Database.POSTGRESQL, server.dataSource(""));
+    }
+}
