@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.hatask.support.Proof;
+import org.hatask.internal.component.ComponentStatus.ComponentState;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -48,6 +51,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 @EachGeneration
 @Timeout(120)
 class MasterOnlyLoneNodeTest {
+
+    private static final String SHORT_TIMEOUT = "spring.lifecycle.timeout-per-shutdown-phase=1s";
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()
             .withUserConfiguration(Application.class)
@@ -188,6 +193,90 @@ class MasterOnlyLoneNodeTest {
             assertThat(components.isBusy(feeds)).isTrue();
             Feed.POOLS.forEach(ExecutorService::shutdown);
         });
+    }
+
+    /** Starts only when the test allows that, and ignores interrupts meanwhile. */
+    @MasterOnly
+    static class HangingStart extends MasterOnlyTest.Feed {
+
+        final CompletableFuture<Void> entered = new CompletableFuture<>();
+        final CompletableFuture<Void> release = new CompletableFuture<>();
+
+        HangingStart() {
+            super("hanging");
+        }
+
+        @Override
+        public void start() {
+            entered.complete(null);
+            release.join();
+        }
+    }
+
+    @Proof
+    @Test
+    void aStartThatIgnoresTheLossOfTheMastershipIsStuck() {
+        node.withPropertyValues(SHORT_TIMEOUT).withBean(HangingStart.class).run(context -> {
+            MasterComponents components = context.getBean(MasterComponents.class);
+            HangingStart bean = context.getBean(HangingStart.class);
+            bean.entered.join();
+
+            components.onLost(Partition.CLUSTER);
+
+            try {
+                await().until(() -> state(components), ComponentState.STUCK::equals);
+            } finally {
+                bean.release.complete(null);
+            }
+            await().until(() -> state(components), ComponentState.STANDBY::equals);
+        });
+    }
+
+    /** Has a task, and therefore stops only after the drain. */
+    @MasterOnly
+    static class SlowListener {
+
+        @Async
+        @EventListener
+        public void on(Runnable work) {
+            work.run();
+        }
+
+        @HaTask(role = Role.MASTER)
+        public void task() {}
+    }
+
+    @Proof
+    @Test
+    void aBeanWhoseInterruptedListenerHasReturnedIsNotStuckDuringALongDrain() {
+        node.withPropertyValues(SHORT_TIMEOUT).withBean(SlowListener.class).run(context -> {
+            MasterComponents components = context.getBean(MasterComponents.class);
+            CompletableFuture<Void> entered = new CompletableFuture<>();
+            CompletableFuture<Void> draining = new CompletableFuture<>();
+            CompletableFuture<Boolean> drained = new CompletableFuture<>();
+            await().until(() -> state(components), ComponentState.RUNNING::equals);
+            context.publishEvent((Runnable) () -> {
+                entered.complete(null);
+                draining.join();
+            });
+            entered.join();
+
+            components.handOver(Partition.CLUSTER, () -> {
+                draining.complete(null);
+                return drained;
+            });
+
+            draining.join();
+            try {
+                await().during(Duration.ofSeconds(4)).until(() -> state(components), ComponentState.STOPPING::equals);
+            } finally {
+                drained.complete(true);
+            }
+        });
+    }
+
+    private static ComponentState state(MasterComponents components) {
+        return components.statuses().get(0).state();
     }
 
     @MasterOnly(group = "a/b")

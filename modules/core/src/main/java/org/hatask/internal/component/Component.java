@@ -21,7 +21,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Starts, checks and stops one {@code @MasterOnly} bean. The thread of the current {@link ComponentRunner} owns the
- * state. Other threads only read the volatile fields and use the {@link ComponentRun}.
+ * state. Other threads only read the volatile fields, use the {@link ComponentRun}, and call {@link #setStopping}.
  */
 final class Component {
 
@@ -61,7 +61,7 @@ final class Component {
     private volatile ComponentStatus status;
     private volatile long sinceNanos;
 
-    /** When the current step of a stop has started, or null. The wait for the tasks of a hand-over is not a step. */
+    /** Since when a stop waits for the owner's current call of the bean, or null. The wait for the tasks of a hand-over does not count. */
     private volatile @Nullable Long stoppingSinceNanos;
 
     Component(ComponentDefinition definition, ComponentHost host) {
@@ -85,9 +85,18 @@ final class Component {
                 : current;
     }
 
+    /** Returns whether a lifecycle method or an invocation has delayed a stop for too long. */
     boolean isStuck() {
+        Duration limit = host.timeout().plus(INTERRUPT_WAIT);
         Long since = stoppingSinceNanos;
-        return since != null && hasPassed(since, host.timeout().plus(INTERRUPT_WAIT));
+        ComponentRun current = run.get();
+        boolean awaitsInvocation = status.state() == ComponentState.STOPPING && current != null && current.isBusy();
+        return since != null && hasPassed(since, limit) || awaitsInvocation && hasPassed(sinceNanos, limit);
+    }
+
+    /** Starts or clears the timer after which the component is stuck. */
+    void setStopping(boolean stopping) {
+        stoppingSinceNanos = stopping ? host.nanoTime().getAsLong() : null;
     }
 
     boolean hasFailedRepeatedly() {
@@ -239,7 +248,7 @@ final class Component {
             return;
         }
         enter(ComponentState.STOPPING, status.epoch(), status.problem());
-        stoppingSinceNanos = sinceNanos;
+        setStopping(true);
         CompletableFuture<Void> finished = current.close()
                 .completeOnTimeout(null, limit.toNanos(), TimeUnit.NANOSECONDS)
                 .thenRun(current::interrupt);
@@ -251,18 +260,14 @@ final class Component {
             guarded(current, parts.remove(parts.size() - 1)::stop);
         }
         CompletableFuture.anyOf(finished, lost).join();
-        if (!current.isBusy()) {
-            stoppingSinceNanos = null;
-        }
+        setStopping(false);
     }
 
     /** Stops the bean's lifecycle, after {@link #quiesce}. Blocks until no code of the run is known to be running. */
     void stop() {
         ComponentRun current = run.get();
         if (current != null) {
-            if (stoppingSinceNanos == null) {
-                stoppingSinceNanos = host.nanoTime().getAsLong();
-            }
+            setStopping(true);
             if (bean instanceof Lifecycle lifecycle) {
                 guarded(current, () -> stop(lifecycle));
             }
@@ -273,7 +278,7 @@ final class Component {
         }
         bean = null;
         started = null;
-        stoppingSinceNanos = null;
+        setStopping(false);
     }
 
     private void stop(Lifecycle lifecycle) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>After the drain, the remaining components stop.
  * </ol>
  *
- * <p>Other threads request these steps through futures. The monitor guards {@link #startingThread}.
+ * <p>Other threads request these steps through futures. The monitor guards {@link #currentStep}.
  */
 final class ComponentRunner {
 
@@ -53,7 +53,10 @@ final class ComponentRunner {
     private final Map<Component, Set<String>> dependents = new HashMap<>();
 
     private final Set<Component> startOrder = new LinkedHashSet<>();
-    private @Nullable Thread startingThread;
+    private @Nullable RunningStep currentStep;
+
+    /** A start or a check of a component, which a stop interrupts. */
+    private record RunningStep(Component component, Thread thread) {}
 
     /** @param taskBeans the names of the beans with {@code MASTER} tasks of this mastership */
     ComponentRunner(List<Component> components, Set<String> taskBeans, long epoch, ComponentHost host) {
@@ -141,7 +144,7 @@ final class ComponentRunner {
             if (stopRequested.isDone()) {
                 return false;
             }
-            startingThread = Thread.currentThread();
+            currentStep = new RunningStep(component, Thread.currentThread());
         }
         Throwable failure = null;
         try {
@@ -150,7 +153,8 @@ final class ComponentRunner {
             failure = e;
         }
         synchronized (this) {
-            startingThread = null;
+            currentStep = null;
+            component.setStopping(false);
         }
         if (!strict) {
             Thread.interrupted(); // An interrupt that was meant for a start must not shorten a stop.
@@ -193,8 +197,10 @@ final class ComponentRunner {
      * @return completes when the tasks may be drained
      */
     synchronized CompletableFuture<Void> stopBeforeDrain(long deadlineNanos) {
-        if (stopRequested.complete(deadlineNanos) && startingThread != null) {
-            startingThread.interrupt();
+        if (stopRequested.complete(deadlineNanos) && currentStep != null) {
+            // A step that ignores the interrupt also keeps the other components from stopping.
+            currentStep.component().setStopping(true);
+            currentStep.thread().interrupt();
         }
         return readyForDrain;
     }
