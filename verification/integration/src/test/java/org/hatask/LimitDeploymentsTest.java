@@ -43,6 +43,7 @@ class LimitDeploymentsTest {
     private static final Duration A_MOMENT = Duration.ofMillis(300);
 
     private static volatile boolean hasFlowControl;
+    private static volatile FlakyStore silentStore;
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
@@ -53,9 +54,8 @@ class LimitDeploymentsTest {
         @Primary
         @ConditionalOnProperty(name = "store", havingValue = "silent")
         TaskStore withoutNotifications() {
-            return new FlakyStore(new MemoryTaskStore(Clock.systemUTC(), 1000))
-                    .withoutNotifications()
-                    .store();
+            silentStore = new FlakyStore(new MemoryTaskStore(Clock.systemUTC(), 1000)).withoutNotifications();
+            return silentStore.store();
         }
 
         @Bean
@@ -129,6 +129,21 @@ class LimitDeploymentsTest {
         assertThat(other.find(stuck.id())).map(DurableTask::state).contains(TaskState.RUNNING);
         assertThat(output).contains("keeps its place in its limit");
         gate("stuck").complete(null);
+    }
+
+    @Test
+    void aTaskThatIsNotRerunIsInterruptedWhenItsNodeLosesItsShareOfTheLimit(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add(
+                        "n1", "store=silent", "ha.durable.lease=3s", "ha.tasks[flow.single].on-node-loss=fail")
+                .bean(HaTasks.class);
+        gate("first");
+        tasks.submit("flow.single", "first");
+        awaitStarts(1);
+
+        silentStore.set(FlakyStore.NetworkState.DISCONNECTED, "renew"::equals);
+
+        await().atMost(LONG).until(LimitedTasks.lastContext::isCancelled);
+        gate("first").complete(null);
     }
 
     @Test

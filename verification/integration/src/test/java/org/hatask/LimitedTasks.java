@@ -20,6 +20,9 @@ class LimitedTasks {
 
     static final AtomicInteger MOST_RUNNING = new AtomicInteger();
 
+    /** The context of the call that has started last. */
+    static volatile TaskContext lastContext;
+
     private static final AtomicInteger RUNNING = new AtomicInteger();
     private static final Map<String, CompletableFuture<Void>> GATES = new ConcurrentHashMap<>();
 
@@ -41,6 +44,7 @@ class LimitedTasks {
     /** A call whose name starts with "fail" fails in its first attempt, and a call named "broken" fails in every attempt. */
     private static void run(String name) {
         MOST_RUNNING.accumulateAndGet(RUNNING.incrementAndGet(), Math::max);
+        lastContext = TaskContext.find().orElse(null);
         STARTS.add(name);
         GATES.getOrDefault(name, CompletableFuture.completedFuture(null)).join();
         RUNNING.decrementAndGet();

@@ -182,8 +182,8 @@ final class TaskWorker {
 
     /**
      * Handles the tasks whose lease may have expired, because other nodes may claim them soon. Waiting tasks are released, and running
-     * tasks are interrupted. A task with {@code onNodeLoss = FAIL} is not interrupted, because no other node restarts such a task. A
-     * scheduled run with that setting continues until its next planned time.
+     * tasks are interrupted. A task with {@code onNodeLoss = FAIL} continues, because no other node restarts such a task. Such a task
+     * is interrupted only if other work would overlap it: the next run of its schedule, or the next task under its concurrency limit.
      */
     private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
@@ -192,7 +192,8 @@ final class TaskWorker {
             // Estimate an upper bound of the store's time, because the store may be unreachable.
             Instant latestStoreTime = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
             if (!lease.isHeldBy(claimed.worker())
-                    && TaskRuns.mayRunElsewhere(claimed.record(), latestStoreTime.plus(timeToStop))) {
+                    && (TaskRuns.mayRunElsewhere(claimed.record(), latestStoreTime.plus(timeToStop))
+                            || claimed.limits().stream().anyMatch(limit -> limit.concurrency() > 0))) {
                 runner.cancel(claimed, "the worker lease of this node could not be renewed");
             }
         }
