@@ -124,9 +124,10 @@ public interface TaskStore extends AutoCloseable {
     List<TaskRecord> outdated(int atMost);
 
     /**
-     * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it {@linkplain TaskRecord#isDue is due}, its name is not paused
-     * and the request {@linkplain ClaimRequest#matches matches} it. The store replaces each task atomically with {@link ClaimRequest#claim}, or
-     * with {@link TaskRecord#leasedTo} if it cannot record the start in the same write.
+     * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
+     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request {@linkplain ClaimRequest#matches matches} it. The store
+     * replaces each task atomically with {@link ClaimRequest#claim}, or with {@link TaskRecord#leasedTo} if it cannot record the start
+     * in the same write.
      *
      * @return the claimed tasks with their new versions; empty if the worker is not registered. A task is RUNNING if the start of its
      *     attempt is already recorded, and LEASED if the task is only reserved and the engine must still record the start

@@ -19,8 +19,8 @@ public record NodeComponents(Map<String, String> groups, Set<String> failedGroup
     public static final NodeComponents NONE = new NodeComponents(Map.of(), Set.of());
 
     public NodeComponents {
-        // A stored record may lack these fields. The copies reject nulls, and are sorted so that equal nodes have equal
-        // bytes.
+        // A stored record may lack these fields.
+        // The copies reject nulls, and are sorted so that equal nodes have equal bytes.
         groups = groups == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(groups)));
         failedGroups = failedGroups == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(failedGroups));
     }

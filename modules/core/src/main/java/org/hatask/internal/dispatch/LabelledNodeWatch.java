@@ -8,9 +8,9 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 
 /**
- * Decides whether a call should wait when no member has the labels of its task. Waiting helps if a node with labels is stopping or has just
- * left and may be restarting, or if this node has just started and other nodes may be starting too. Otherwise the call fails at once. The monitor
- * guards the state.
+ * Decides whether a call should wait when no member has the labels of its task. Waiting helps if a labelled node is stopping or
+ * restarting, or if this node has just started and other nodes may be starting too. Otherwise the call fails at once. The monitor guards
+ * the state.
  */
 final class LabelledNodeWatch {
 

@@ -181,8 +181,7 @@ final class MethodCaller {
             RunningAttempt runningAttempt, long startNanos, CompletableFuture<?> future, MethodResult returned) {
         // If the future had already succeeded when the method returned, a later stop must not replace its result.
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
-        // Cancelling a plain future does not stop the work behind it, so the next task of a limit would overlap that
-        // work.
+        // Cancelling a plain future does not stop its work, which the next task of a limit would then overlap.
         if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
             runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
         }

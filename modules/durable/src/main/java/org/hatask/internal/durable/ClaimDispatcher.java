@@ -116,8 +116,8 @@ public final class ClaimDispatcher {
             if (claimed.isEmpty()) {
                 throw e;
             }
-            // The tasks of the earlier part must start. ClaimReconciler finds any task that the failed part has
-            // claimed.
+            // The tasks of the earlier part must start.
+            // ClaimReconciler finds any task that the failed part has claimed.
             log.warn(
                     "A claim of the tasks {} failed, and is repeated with the next poll: {}",
                     tasks.keySet(),

@@ -220,8 +220,7 @@ public final class ControlledClaim<E extends Exception> {
                 TaskQueue queue = each.getValue();
                 if (usage.available(queue) > 0) {
                     open.add(each.getKey());
-                    // One lane more than are loaded, so that no lane gets a second turn before a lane that was not
-                    // read.
+                    // The additional lane keeps the loaded lanes from getting a second turn before an unread lane.
                     int skipped = usage.fullKeys(queue.task()) + exhausted.size();
                     atMost = Math.max(atMost, lanesToLoad(usage.available(queue)) + skipped + 1);
                 }

@@ -447,8 +447,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return key == null
                 ? record
                 : manager.find(record.task(), key)
-                        .filter(earlier -> !replaces
-                                || earlier.state().isOpen() && !earlier.state().isHeld())
+                        .filter(earlier -> !replaces || Transitions.isWaiting(earlier))
                         .orElseGet(() -> Transaction.registerUnlessDuplicate(record));
     }
 

@@ -59,8 +59,7 @@ final class LimitDeadlocks {
     private static List<Share> commonShares(Wait wait, TaskLimit limit) {
         List<Share> shares = new ArrayList<>();
         TaskRecord child = wait.child();
-        if (!child.state().isOpen()
-                || child.state().isHeld()
+        if (!Transitions.isWaiting(child)
                 || !limit.tasks().containsAll(List.of(wait.parent().task(), child.task()))) {
             return shares;
         }

@@ -17,8 +17,8 @@ import org.hatask.spi.TaskRecord;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a
- * key <em>owns</em> the key, until a {@link TaskReplacement} stores another. The idempotency keys have their own table, which enforces their uniqueness. A key stays in
- * that table when its task moves to the {@linkplain TaskHistory history table}.
+ * key <em>owns</em> the key, until a {@link TaskReplacement} stores another. The idempotency keys have their own table, which
+ * enforces their uniqueness. A key stays in that table when its task moves to the {@linkplain TaskHistory history table}.
  */
 final class TaskInsertion {
 
