@@ -312,6 +312,17 @@ public abstract class FlowControlConformanceTest {
     }
 
     @Test
+    void aClaimIsFullIfManyKeysAreDueAtTheSameTime() {
+        Instant now = store.now();
+        store.submit(IntStream.range(0, 100)
+                .mapToObj(i -> keyed(task("mail").at(now), "key" + i, 0))
+                .toList());
+
+        assertThat(claim(40)).hasSize(40);
+        assertThat(claim(40)).hasSize(40);
+    }
+
+    @Test
     void aNewKeyIsFoundBehindManySingleSubmissionsOfOtherKeys() {
         // A store may record each call, and some keys sort before the new key.
         for (int i = 0; i < 200; i++) {

@@ -172,7 +172,9 @@ public final class ControlledClaim<E extends Exception> {
 
         private final Comparator<Visit> order = Comparator.<Visit>comparingInt(visit -> -priority(visit))
                 .thenComparingLong(visit -> visit.lane.turn())
-                .thenComparing(visit -> -visit.queue.priority());
+                .thenComparing(visit -> -visit.queue.priority())
+                // Many lanes may have the same turn, and the first lane that is not loaded ends the pass.
+                .thenComparing(visit -> !visit.isLoaded);
 
         Pass(int growth) {
             this.growth = growth;

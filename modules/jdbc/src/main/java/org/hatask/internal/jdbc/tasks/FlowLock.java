@@ -31,9 +31,14 @@ final class FlowLock {
 
     private static final int FAILED_WAITS_PER_WARNING = 10;
 
-    /** Does not wait, because MySQL cannot limit a wait to less than a second. */
+    /**
+     * Does not wait, because MySQL cannot limit a wait to less than a second. The tables can grow faster than their statistics, so
+     * PostgreSQL must follow the indexes in this transaction. The costs that this adds to a plan must not start the JIT compiler.
+     */
     private static final String LOCK = """
-            SELECT {now} {postgresql , set_config('idle_in_transaction_session_timeout', '%ds', TRUE)}
+            SELECT {now} {postgresql , set_config('idle_in_transaction_session_timeout', '%ds', TRUE),
+                                       set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE),
+                                       set_config('jit', 'off', TRUE)}
             FROM {lock} WHERE cluster = {cluster} FOR UPDATE SKIP LOCKED
             """.formatted(IDLE_SECONDS);
 

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.LaneStorage.LastStart;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
 import org.hatask.spi.TaskRecord;
@@ -54,8 +55,10 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
               ORDER BY {h2 cluster, queue,} limits})
             """.formatted(BATCH, COLUMNS);
 
-    private static final String OF_KEYS =
-            "SELECT " + COLUMNS + " {primaryKey} WHERE cluster = {cluster} AND key_hash IN (:keys)";
+    /** With a list of keys and old statistics, PostgreSQL would read all rows of the cluster. The same applies to the rates. */
+    private static final String OF_KEY = """
+            (SELECT # AS slot, %s {primaryKey} WHERE cluster = {cluster} AND key_hash = :key# {limit 2147483647})
+            """.formatted(COLUMNS);
 
     private static final String UPSERT = "{postgresql INSERT}{mysql REPLACE}{h2 MERGE} INTO ";
 
@@ -68,8 +71,9 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
     private static final String DELETE =
             "DELETE FROM {lanes} WHERE cluster = {cluster} AND key_hash = :key AND queue = :queue";
 
-    private static final String LAST_STARTS =
-            "SELECT rate, last_start FROM {rates} {primaryKey} WHERE cluster = {cluster} AND rate IN (:rates)";
+    private static final String LAST_START = """
+            (SELECT # AS slot, rate, last_start FROM {rates} {primaryKey} WHERE cluster = {cluster} AND rate = :key# LIMIT 1)
+            """;
 
     private static final String SAVE_START = UPSERT + """
             {rates} (cluster, rate, last_start, keep_until) VALUES ({cluster}, :rate, :at, :keepUntil)
@@ -81,7 +85,7 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
              WHERE cluster = {cluster} AND keep_until >= 0 AND keep_until < :before ORDER BY {h2 cluster,} keep_until}
             """.formatted(SqlSession.MAX_LIST);
 
-    private static final String DELETE_STARTS = "DELETE FROM {rates} WHERE cluster = {cluster} AND rate IN (:rates)";
+    private static final String DELETE_START = "DELETE FROM {rates} WHERE cluster = {cluster} AND rate = :rate";
 
     private static final String NEXT_STORED_LANES = """
             {first :size SELECT CONCAT(key_hash, queue) FROM {lanes} {primaryKey}
@@ -153,10 +157,7 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
     /** Wakes the lanes of the keys, and adds the tasks of the signals, whose keys must be among them. */
     void wake(Set<String> keys, List<Signal> added) throws SQLException {
         Map<Lane.Id, Lane> stored = new HashMap<>();
-        for (List<String> batch : SqlSession.partition(List.copyOf(keys))) {
-            session.query(OF_KEYS, Map.of("keys", batch), LaneTables::read)
-                    .forEach(lane -> stored.put(lane.id(), lane));
-        }
+        readEach(OF_KEY, keys, LaneTables::read).forEach(lane -> stored.put(lane.id(), lane));
         Map<Lane.Id, Long> earliest = new HashMap<>();
         for (Signal signal : added) {
             if (signal.dueAt() != null) {
@@ -172,10 +173,8 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
 
     Map<String, Long> lastStarts(List<String> rates) throws SQLException {
         Map<String, Long> starts = new HashMap<>();
-        for (List<String> batch : SqlSession.partition(rates)) {
-            session.query(LAST_STARTS, Map.of("rates", batch), row -> Map.entry(row.getString(1), row.getLong(2)))
-                    .forEach(start -> starts.put(start.getKey(), start.getValue()));
-        }
+        readEach(LAST_START, rates, row -> Map.entry(row.getString("rate"), row.getLong("last_start")))
+                .forEach(start -> starts.put(start.getKey(), start.getValue()));
         return starts;
     }
 
@@ -196,7 +195,8 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
     boolean pruneStarts() throws SQLException {
         List<String> old =
                 session.query(OLD_STARTS, Map.of("before", now.toEpochMilli() * 1000), row -> row.getString(1));
-        return !old.isEmpty() && session.update(DELETE_STARTS, Map.of("rates", old)) == SqlSession.MAX_LIST;
+        session.batch(DELETE_START, old, rate -> Map.of("rate", rate));
+        return old.size() == SqlSession.MAX_LIST;
     }
 
     /**
@@ -241,7 +241,17 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
         }
     }
 
-    private static List<Lane> flatten(List<List<Lane>> lanes) {
-        return lanes.stream().flatMap(List::stream).toList();
+    private <T> List<T> readEach(String sql, Collection<String> keys, SqlCallback<ResultSet, T> mapper)
+            throws SQLException {
+        return flatten(SubqueryBatch.run(
+                session,
+                sql,
+                Map.of(),
+                keys.stream().map(key -> Map.of("key", key)).toList(),
+                mapper));
+    }
+
+    private static <T> List<T> flatten(List<List<T>> rows) {
+        return rows.stream().flatMap(List::stream).toList();
     }
 }
