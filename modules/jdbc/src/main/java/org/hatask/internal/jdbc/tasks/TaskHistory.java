@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +53,8 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final String LOCK_BY_ID = """
             SELECT id, task, idempotency_key FROM %%s {primaryKey}
-            WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} AND {filter %s} ORDER BY id FOR UPDATE
+            -- Children have adjacent ids. Without their range, PostgreSQL prefers to scan a table of moderate size.
+            WHERE id IN (:ids) AND id BETWEEN :first AND :last AND CONCAT(cluster, '') = {cluster} AND {filter %s} ORDER BY id FOR UPDATE
             """.formatted(FINISHED_CONDITION);
 
     private static final String LOCK_FINISHED = "SELECT id " + LOCK_IN_TASKS.replace("{condition}", "");
@@ -159,9 +161,10 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
     /** Deletes the finished tasks among these ids. */
     static void deleteFinished(SqlSession session, List<String> ids) throws SQLException {
         for (List<String> part : SqlSession.partition(ids)) {
+            Map<String, ?> rows = Map.of("ids", part, "first", Collections.min(part), "last", Collections.max(part));
             // In this order, a task that moves to the history meanwhile is not missed.
-            pruneBatch(session, LOCK_BY_ID.formatted("{tasks}"), DELETE, Map.of("ids", part));
-            pruneBatch(session, LOCK_BY_ID.formatted("{history}"), DELETE_FROM_HISTORY, Map.of("ids", part));
+            pruneBatch(session, LOCK_BY_ID.formatted("{tasks}"), DELETE, rows);
+            pruneBatch(session, LOCK_BY_ID.formatted("{history}"), DELETE_FROM_HISTORY, rows);
         }
     }
 
