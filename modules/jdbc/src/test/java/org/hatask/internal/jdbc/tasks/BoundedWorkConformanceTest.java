@@ -196,7 +196,7 @@ abstract class BoundedWorkConformanceTest {
         Map<String, Object> halted = jdbc.queryForMap("SELECT * FROM ha_task_lane");
         String queue = "'" + halted.get("queue") + "'";
         insertKeyed("blocked", many, "'" + halted.get("key_hash") + "'", queue);
-        String hash = "MD5(CONCAT('k', n))";
+        String hash = database == Database.MYSQL ? "LEFT(SHA2(CONCAT('k', n), 256), 32)" : "MD5(CONCAT('k', n))";
         insertKeyed("sleeping", many, hash, queue);
         insert(
                 "ha_task_history",
