@@ -38,7 +38,7 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
         super(withNodes(cluster, database));
     }
 
-    private static HaTestCluster withNodes(HaTestCluster cluster, DatabaseServer database) {
+    static HaTestCluster withNodes(HaTestCluster cluster, DatabaseServer database) {
         for (String node : List.of("n1", "n2")) {
             cluster.add(
                     node,

@@ -17,8 +17,15 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
-    private static final Set<String> LOCAL_METHODS =
-            Set.of("fits", "supportsFlowControl", "joinsTransaction", "addListener", "toString", "hashCode", "equals");
+    private static final Set<String> LOCAL_METHODS = Set.of(
+            "fits",
+            "supportsFlowControl",
+            "supportsBatches",
+            "joinsTransaction",
+            "addListener",
+            "toString",
+            "hashCode",
+            "equals");
 
     private final MovableClock clock;
 

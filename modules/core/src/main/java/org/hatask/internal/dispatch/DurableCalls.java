@@ -25,6 +25,12 @@ public interface DurableCalls {
      */
     boolean isScheduled(TaskDefinition task);
 
+    /** Returns whether the batch of an earlier firing has not finished. Spring's scheduler also skips firings during a long run. */
+    boolean hasUnfinishedBatch(TaskDefinition task);
+
+    /** Reports a direct call that the parent of a batch makes. */
+    void beforeDirectCall(TaskDefinition task);
+
     /**
      * Reports the outcome of a run that Spring's scheduler started, for the status that operators see and for the failure handler.
      *

@@ -151,7 +151,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 services.durable().recordFiring(task, Instant.now(), null);
                 return defaultResult(task);
             }
-            if (isWaitingForLabels(task, services)) {
+            if (isWaitingForLabels(task, services) || services.durable().hasUnfinishedBatch(task)) {
                 return defaultResult(task);
             }
             return withCallerAdvice(task, invocation, () -> fire(task, invocation, services));
@@ -242,6 +242,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task.isDurable()) {
             return services.durable().call(task, arguments(task, invocation), FiringProcessor.consumeFiring(task));
         }
+        services.durable().beforeDirectCall(task);
         Object result = null;
         boolean returned = false;
         try {

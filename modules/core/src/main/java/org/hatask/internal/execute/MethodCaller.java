@@ -3,6 +3,7 @@ package org.hatask.internal.execute;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
@@ -41,10 +42,19 @@ final class MethodCaller {
     private final OutcomeListener listener;
 
     /**
-     * Cancels futures, whose callbacks may block. Never closed, because attempts are still stopped after the executor
+     * Cancels futures, whose callbacks may block, and finishes asynchronous parents of batches. Never closed, because attempts are still stopped after the executor
      * has closed.
      */
     private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
+
+    private volatile Children.Factory childrenFactory = (task, attempt, journal) -> {
+        if (task.then() != null) {
+            throw new HaException(
+                    "Task " + task + " was not executed, because it has a then task and durable tasks have not started"
+                            + " on this node. Call the task after the application has started.");
+        }
+        return null;
+    };
 
     MethodCaller(
             Supplier<Node> self,
@@ -59,6 +69,10 @@ final class MethodCaller {
         this.callerContext = callerContext;
         this.threadState = threadState;
         this.listener = listener;
+    }
+
+    void collectChildrenWith(Children.Factory factory) {
+        childrenFactory = factory;
     }
 
     /** Calls the method on the current thread, which {@link ThreadState#prepare} has prepared. */
@@ -120,6 +134,7 @@ final class MethodCaller {
                     }
                     putLogContext(attempt);
                 }
+                runningAttempt.openChildren(childrenFactory);
                 return body.call();
             });
         } catch (Throwable e) {
@@ -148,12 +163,30 @@ final class MethodCaller {
         Outcome original = outcome(runningAttempt, returned.stop(), returned.result(), returned.error());
         long now = nanoTime.getAsLong();
         long took = now - startNanos;
-        Outcome outcome = dropIfLate(runningAttempt, original, now);
+        Outcome outcome = sealChildren(runningAttempt, dropIfLate(runningAttempt, original, now));
         if (outcome instanceof Outcome.Failed failed && origin(runningAttempt) == AttemptOrigin.REMOTE) {
             logFailure(runningAttempt.details(), failed);
         }
         returned.observed().finished(outcome, took);
         listener.finished(runningAttempt, outcome, took);
+    }
+
+    /** Stores the children of a successful parent. If that fails, the failure replaces the outcome. */
+    private Outcome sealChildren(RunningAttempt runningAttempt, Outcome outcome) {
+        Children children = runningAttempt.children();
+        if (children == null) {
+            return outcome;
+        }
+        try {
+            if (outcome instanceof Outcome.Succeeded) {
+                children.seal();
+            }
+            return outcome;
+        } catch (RuntimeException e) {
+            return outcome(runningAttempt, runningAttempt.stopReasonAtFinish(true), null, e);
+        } finally {
+            children.close();
+        }
     }
 
     /** Logs only at INFO, because the caller on the other node handles the failure. */
@@ -185,7 +218,9 @@ final class MethodCaller {
         if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
             runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
         }
-        future.whenComplete((value, error) -> {
+        // Storing the children blocks, which the thread that completes the future may not allow.
+        Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;
+        future.whenComplete((value, error) -> finisher.execute(() -> {
             try {
                 StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopReasonAtFinish(error != null);
                 Throwable cause =
@@ -194,7 +229,7 @@ final class MethodCaller {
             } catch (RuntimeException | Error e) {
                 runningAttempt.recordEngineError(e);
             }
-        });
+        }));
     }
 
     /** Cancels the future. This may block, because it runs the application's callbacks on the future. */

@@ -57,6 +57,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile String deadlockMessage = "";
     private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
+    private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
     private volatile @Nullable Integer argumentsHash;
@@ -217,6 +218,16 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Override
     public Optional<Instant> scheduledTime() {
         return journal == null ? ScheduledTimes.parse(attempt.taskId()) : journal.scheduledTime();
+    }
+
+    /** Starts to collect the submitted tasks, if this attempt is the parent of a batch. */
+    void openChildren(Children.Factory factory) {
+        children = factory.open(attempt.task(), this, journal);
+    }
+
+    @Nullable
+    Children children() {
+        return children;
     }
 
     /** See {@link Journal#holdsLimit}. */

@@ -21,6 +21,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.hatask.BatchResult;
 import org.hatask.HaException;
 import org.hatask.Role;
 import org.hatask.TaskContext;
@@ -210,9 +211,11 @@ public final class TaskExecutor implements AutoCloseable {
         return submitLocal(attempt, arguments, checkOfArguments(attempt, null));
     }
 
-    /** A scheduled run is not checked, because it has no caller that could rely on a change. */
+    /** A scheduled run and a {@code then} task are not checked, because they have no caller that could rely on a change. */
     private Decorator checkOfArguments(Attempt attempt, @Nullable Journal journal) {
-        return journal != null && journal.scheduledTime().isPresent()
+        return journal != null
+                        && (journal.scheduledTime().isPresent()
+                                || attempt.task().parameterTypes().contains(BatchResult.class))
                 ? (arguments, call) -> call
                 : (arguments, call) -> argumentChanges.watch(attempt.task(), arguments, call);
     }
@@ -506,6 +509,11 @@ public final class TaskExecutor implements AutoCloseable {
                 Trace.NONE);
         return admit(new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
                 == null;
+    }
+
+    /** Sets the source of the collectors for the children of batches. */
+    public void collectChildrenWith(Children.Factory factory) {
+        methodCaller.collectChildrenWith(factory);
     }
 
     public CallerContext callerContext() {

@@ -16,6 +16,7 @@ import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint is
@@ -35,6 +36,7 @@ final class AttemptJournal implements Journal {
     private final ArgumentCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
+    private volatile @Nullable BatchStaging staging;
 
     AttemptJournal(ClaimedTask claimed, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
         this.claimed = claimed;
@@ -42,6 +44,15 @@ final class AttemptJournal implements Journal {
         this.store = store;
         this.codec = codec;
         this.scheduledTime = TaskRuns.scheduledTime(claimed.record());
+    }
+
+    TaskRecord record() {
+        return claimed.record();
+    }
+
+    /** Makes each checkpoint include the children that were submitted before it. */
+    void stageWith(BatchStaging children) {
+        staging = children;
     }
 
     @Override
@@ -66,7 +77,8 @@ final class AttemptJournal implements Journal {
             return Optional.empty();
         }
         try {
-            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
+            return Optional.of(codec.readCheckpoint(
+                    claimed.task(), RecordedCall.parse(json).arguments().getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
             throw new HaException(String.valueOf(e.getMessage()), e);
         }
@@ -85,9 +97,11 @@ final class AttemptJournal implements Journal {
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
+        BatchStaging children = staging;
+        String checkpoint = children == null ? json : children.withPosition(json);
         ChangeWriter.WriteResult result;
         try {
-            result = await(writer.change(claimed, record -> withCheckpoint(record, json)));
+            result = await(writer.change(claimed, record -> withCheckpoint(record, checkpoint)));
         } catch (InterruptedException | TimeoutException e) {
             Thread.currentThread().interrupt();
             throw new TaskStoreException(

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.hatask.BatchResult;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
@@ -73,6 +74,7 @@ final class AttemptRunner {
     private final ArgumentCodec codec;
     private final TaskRegistry registry;
     private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
+    private final Function<String, BatchResult> batchResults;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
     private final Consumer<TaskRecord> onWritten;
@@ -104,6 +106,7 @@ final class AttemptRunner {
 
     /**
      * @param replacementStep returns the step to store instead of calling the method, or null; see {@link Schedules#replacementStep}
+     * @param batchResults reads the argument of a {@code then} task
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
      * @param onCapacity receives a task when it frees its slot, and again when its claim has ended, on any thread
      */
@@ -114,6 +117,7 @@ final class AttemptRunner {
             ClaimedTasks claimedTasks,
             TaskManager.DurableDependencies dependencies,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
+            Function<String, BatchResult> batchResults,
             Duration pollInterval,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten,
@@ -126,6 +130,7 @@ final class AttemptRunner {
         this.codec = dependencies.codec();
         this.registry = dependencies.registry().get();
         this.replacementStep = replacementStep;
+        this.batchResults = batchResults;
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         this.onWritten = onWritten;
@@ -257,7 +262,7 @@ final class AttemptRunner {
         try {
             outcome = executor.submit(
                     attempt,
-                    () -> readArguments(task, call.arguments()),
+                    () -> readArguments(task, record, call.arguments()),
                     new AttemptJournal(claimed, changeWriter, store, codec));
         } catch (RuntimeException | Error e) {
             log.error(
@@ -285,7 +290,10 @@ final class AttemptRunner {
         });
     }
 
-    private @Nullable Object[] readArguments(TaskDefinition task, String json) {
+    private @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
+        if (Batches.isThenTask(record)) {
+            return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(json)};
+        }
         return FailureSnapshot.isSnapshot(task, json)
                 ? new Object[] {FailureSnapshot.read(json, registry, codec)}
                 : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));

@@ -1,15 +1,145 @@
 package org.hatask.internal.durable;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.BatchRecord;
 import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and changes the batches of the cluster, for operators. Thread-safe; all state is in the store. */
+/** Connects batches to the rest of the engine, and reads and changes them for operators. Thread-safe; all state is in the store. */
 public final class Batches {
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final ArgumentCodec codec;
+    private final BatchParents parents;
+    private final BatchSteps steps;
+    private final BatchCoordinator coordinator;
+
+    Batches(
+            TaskStore store,
+            TaskManager.DurableDependencies dependencies,
+            Duration retention,
+            Runnable wakeWorker,
+            ScheduledExecutorService thread,
+            TaskStoreMonitor storeMonitor) {
+        this.store = store;
+        registry = dependencies.registry().get();
+        codec = dependencies.codec();
+        parents = new BatchParents(store, dependencies, this::wake);
+        steps = new BatchSteps(
+                store, registry, dependencies.cluster(), retention, parents::mayBeRunning, this::wake, wakeWorker);
+        coordinator = new BatchCoordinator(store, steps::advance, thread, storeMonitor);
+    }
+
+    void start() {
+        if (store.supportsBatches()) {
+            coordinator.start();
+        }
+    }
+
+    BatchParents parents() {
+        return parents;
+    }
+
+    private void wake(String id) {
+        coordinator.wake(id);
+    }
+
+    /** Checks the batches that a stored change of this task may affect. Does not block. */
+    void onChanged(TaskRecord task) {
+        if (!task.state().isOpen()) {
+            BatchIds.batchOf(task.id()).ifPresent(this::wake);
+        }
+        if (task.attempt() > 0
+                && registry.find(task.task()).map(TaskDefinition::then).isPresent()) {
+            wake(Batch.idFor(task));
+        }
+    }
+
+    static boolean isThenTask(TaskRecord task) {
+        return BatchIds.batchOf(task.id()).isPresent()
+                && BatchIds.indexOf(task.id()).isEmpty();
+    }
+
+    BatchResult readResult(String argument) {
+        return new StoredBatchResult(argument, store, registry, codec);
+    }
+
+    /**
+     * Returns whether an earlier run of a schedule has a batch that has not finished.
+     *
+     * @param run null for a run that Spring's scheduler starts
+     */
+    boolean hasUnfinishedRun(TaskDefinition task, @Nullable TaskRecord run) {
+        return task.then() != null
+                && task.names().stream()
+                        .flatMap(name -> store.countBatches(Batch.scheduleOf(name, run)).keySet().stream())
+                        .anyMatch(state -> !state.isFinished());
+    }
+
+    /** Returns the change that postpones a claimed run until the batch of the previous run has finished; null if the run may start. */
+    @Nullable
+    UnaryOperator<TaskRecord> replacementStep(TaskRecord run) {
+        boolean waits = registry.find(run.task())
+                .filter(task ->
+                        task.then() != null && TaskRuns.scheduledTime(run).isPresent())
+                .filter(task -> TaskRuns.runAttempt(run) == 1 && hasUnfinishedRun(task, run))
+                .isPresent();
+        return waits ? record -> Transitions.release(record, store.now().plus(BatchSteps.MIN_CHECK_INTERVAL)) : null;
+    }
+
+    /**
+     * Works like {@link TaskStore#replace(List)}, for tasks that have finished or are parked and now run again. The change of a member
+     * is stored together with the reopening of its batch.
+     */
+    List<Boolean> restart(List<TaskRecord> restarted) {
+        if (restarted.stream().allMatch(task -> BatchIds.batchOf(task.id()).isEmpty())) {
+            return store.replace(restarted);
+        }
+        return restarted.stream().map(this::restart).toList();
+    }
+
+    private boolean restart(TaskRecord task) {
+        Optional<Batch> reopened = BatchIds.batchOf(task.id())
+                .flatMap(id -> steps.change(id, batch -> {
+                    batch.reopen(task.id(), store.now());
+                    batch.writes = batch.writes.withReplaced(List.of(task));
+                }));
+        if (reopened.isEmpty()) {
+            return store.replace(List.of(task)).get(0);
+        }
+        return store.summaries(List.of(task.id())).stream()
+                .anyMatch(stored -> stored.state().isOpen() || stored.attempt() > task.attempt());
+    }
+
+    /** Returns a time before which finished tasks may be deleted. A parent must stay until its batch has been checked. */
+    static Instant limitPruning(TaskStore store, Instant endedBefore) {
+        return !store.supportsBatches()
+                ? endedBefore
+                : store.dueBatches(endedBefore.plus(BatchSteps.MAX_CHECK_INTERVAL), 1).stream()
+                        .map(batch -> batch.checkAt().minus(BatchSteps.MAX_CHECK_INTERVAL))
+                        .findFirst()
+                        .orElse(endedBefore);
+    }
+
+    // Operations for operators
 
     /**
      * Returns one page of batches, the newest first. Empty if the store has no batches.
@@ -18,16 +148,36 @@ public final class Batches {
      * @param after the creation time and the id of the last batch on the previous page, or null for the first page
      */
     public List<BatchStatus> list(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
-        return List.of();
+        List<BatchStatus> found = new ArrayList<>();
+        TaskQuery.Position position = after;
+        // Commit markers are not listed, and must not shorten the page.
+        for (int i = 0; i < 10 && found.size() < atMost && store.supportsBatches(); i++) {
+            int missing = atMost - found.size();
+            List<BatchRecord> page = store.listBatches(states, position, missing);
+            page.forEach(record -> Batch.read(record).map(Batch::status).ifPresent(found::add));
+            if (page.size() < missing) {
+                break;
+            }
+            position = new TaskQuery.Position(
+                    page.get(missing - 1).createdAt(), page.get(missing - 1).id());
+        }
+        return found;
     }
 
     public Optional<BatchStatus> find(String id) {
-        return Optional.empty();
+        return mayExist(id) ? Batch.find(store, id).map(Batch::status) : Optional.empty();
     }
 
-    /** Returns the batch of which this stored task is the parent. For a member of a batch, see {@code BatchIds.batchOf}. */
+    private boolean mayExist(String id) {
+        return store.supportsBatches()
+                && BatchIds.batchOf(BatchIds.child(id, 0)).isPresent();
+    }
+
+    /** Returns the batch of which this stored task is the parent; for a schedule, the batch that its last attempt has started. */
     public Optional<BatchStatus> findByParent(String taskId) {
-        return Optional.empty();
+        return store.summaries(List.of(TaskRuns.taskIdOf(taskId))).stream()
+                .findFirst()
+                .flatMap(parent -> find(Batch.idFor(parent)));
     }
 
     /**
@@ -37,7 +187,19 @@ public final class Batches {
      * @throws IllegalStateException if the batch is STAGING or finished; the message names the remedy
      */
     public Optional<BatchStatus> cancel(String id) {
-        return Optional.empty();
+        return command(id, batch -> {
+            if (batch.state.isFinished()) {
+                throw new IllegalStateException(
+                        "Batch " + id + " is not cancelled, because it is already " + batch.state + ".");
+            }
+            if (batch.state == BatchState.STAGING) {
+                throw new IllegalStateException(
+                        "Batch " + id + " is not cancelled, because its parent has not finished. Cancel the parent"
+                                + (batch.parent.taskId() == null ? "" : " task " + batch.parent.taskId())
+                                + ", or try again later.");
+            }
+            BatchSteps.cancel(batch, store.now());
+        });
     }
 
     /**
@@ -47,6 +209,19 @@ public final class Batches {
      * @throws IllegalStateException if the batch has no failure, or is cancelled or not released; the message gives the reason
      */
     public Optional<BatchStatus> retryFailed(String id) {
-        return Optional.empty();
+        return command(id, batch -> {
+            if (batch.isUnreleased() || batch.state == BatchState.CANCELLING || batch.state == BatchState.CANCELLED) {
+                throw new IllegalStateException("Batch " + id + " is not retried, because it is " + batch.state + "."
+                        + (batch.state == BatchState.ABANDONED ? " Retry its parent." : ""));
+            }
+            if (batch.state != BatchState.FAILED && batch.sum(Batch.Window::failed) == 0) {
+                throw new IllegalStateException("Batch " + id + " is not retried, because it has no failed parts.");
+            }
+            batch.startSweep(Batch.Sweep.RETRY);
+        });
+    }
+
+    private Optional<BatchStatus> command(String id, Consumer<Batch> change) {
+        return mayExist(id) ? steps.change(id, change).map(Batch::status) : Optional.empty();
     }
 }

@@ -25,16 +25,23 @@ final class BulkChange {
 
     private final TaskStore store;
     private final Function<TaskRecord, Optional<TaskRecord>> step;
+    private final Function<List<TaskRecord>, List<Boolean>> write;
     private final Consumer<TaskRecord> onChanged;
     private boolean hasConflictsLeft;
 
     /**
      * @param step returns the changed task, or empty to skip the task
+     * @param write works like {@link TaskStore#replace(List)}
      * @param onChanged receives each task whose change was stored
      */
-    BulkChange(TaskStore store, Function<TaskRecord, Optional<TaskRecord>> step, Consumer<TaskRecord> onChanged) {
+    BulkChange(
+            TaskStore store,
+            Function<TaskRecord, Optional<TaskRecord>> step,
+            Function<List<TaskRecord>, List<Boolean>> write,
+            Consumer<TaskRecord> onChanged) {
         this.store = store;
         this.step = step;
+        this.write = write;
         this.onChanged = onChanged;
     }
 
@@ -76,7 +83,7 @@ final class BulkChange {
 
     /** Stores the changes, and returns the ids of the tasks that were not stored because of a version conflict. */
     private List<String> replace(List<TaskRecord> changed) {
-        List<Boolean> replaced = store.replace(changed);
+        List<Boolean> replaced = write.apply(changed);
         List<String> conflicts = new ArrayList<>();
         for (int i = 0; i < changed.size(); i++) {
             if (replaced.get(i)) {

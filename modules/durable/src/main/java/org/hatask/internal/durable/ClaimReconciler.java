@@ -67,7 +67,7 @@ record ClaimReconciler(
             TaskRecord excused =
                     Transitions.excuseAttempt(record, claimed.record().attempt());
             if (excused.nodeDeaths() < record.nodeDeaths()) {
-                return store.replace(List.of(excused)).get(0);
+                return writer.replace(List.of(record), List.of(excused)).get(0);
             }
         }
         return true;

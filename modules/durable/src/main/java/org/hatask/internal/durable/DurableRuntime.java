@@ -4,9 +4,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.execute.DaemonThreads;
@@ -37,7 +39,7 @@ final class DurableRuntime {
     final DeclaredSchedules declaredSchedules;
     final BacklogMonitor backlog;
     final ClusterLimits limits;
-    final Batches batches = new Batches();
+    final Batches batches;
     final FailureHandlers handlers;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
@@ -63,13 +65,21 @@ final class DurableRuntime {
                 settings.lease(),
                 manager::change,
                 dependencies.events()::accept);
+        batches =
+                new Batches(store, dependencies, settings.retention(), this::wakeWorker, newScheduler(1), storeMonitor);
         Consumer<TaskRecord> onWritten = task -> {
+            batches.onChanged(task);
             results.notifyWaiters(task);
             manager.resolveEarlierRuns(task);
         };
         handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
-        TaskWriter reservedWriter =
+        TaskWriter reservedHandlers =
                 new FailureHandlers(reservedStore, registry, cluster, dependencies.codec(), manager::nextId);
+        // A parked task runs again if its node turns out to have survived.
+        TaskWriter reservedWriter =
+                (before, after) -> before.size() == 1 && before.get(0).state() == TaskState.PARKED
+                        ? batches.restart(after)
+                        : reservedHandlers.replace(before, after);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         Successors successors = new Successors(reservedStore, settings.pollInterval());
         worker = new TaskWorker(
@@ -81,7 +91,9 @@ final class DurableRuntime {
                 limits,
                 task -> task.flow().predecessor() != null
                         ? successors.replacementStep(task)
-                        : schedules.replacementStep(task),
+                        : Optional.ofNullable(batches.replacementStep(task))
+                                .orElseGet(() -> schedules.replacementStep(task)),
+                batches::readResult,
                 System::nanoTime,
                 onWritten);
         supervisor = new TaskSupervisor(
@@ -126,6 +138,9 @@ final class DurableRuntime {
                         housekeeping,
                         storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
+
+        dependencies.executor().collectChildrenWith(batches.parents());
+        batches.start();
 
         if (store.isShared()) {
             new VersionMonitor(store, registry, cluster, declaredSchedules, backlog::names)

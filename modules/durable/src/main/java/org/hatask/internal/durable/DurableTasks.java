@@ -100,9 +100,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             // time.
             submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
         }
-        if (!task.async()) {
+        if (!task.async() || staging() != null) {
             submission.submit();
-            return null;
+            return task.async() ? resultOfUnreleasedChild(task.name()) : null;
         }
         TransactionResult<@Nullable Object> result = new TransactionResult<>(task.name());
         submit(
@@ -348,9 +348,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return List.of();
         }
         prepared.forEach(PreparedSubmission::checkOptions);
-        return submit(prepared, stored -> {}, reason -> {}).stream()
-                .map(TaskRecord::view)
-                .toList();
+        BatchStaging staging = staging();
+        return (staging == null ? submit(prepared, stored -> {}, reason -> {}) : stage(staging, prepared))
+                .stream().map(TaskRecord::view).toList();
     }
 
     /**
@@ -361,6 +361,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             List<PreparedSubmission> submissions,
             Consumer<List<TaskRecord>> stored,
             Consumer<RuntimeException> notStored) {
+        manager.batchesIfRunning()
+                .ifPresent(batches -> batches.parents().checkSubmissionWithoutBatch(submissions.get(0).task));
         List<String> ids = submissions.stream()
                 .map(submission -> FailureHandlers.submissionId(manager.nextId()))
                 .toList();
@@ -462,7 +464,62 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public String batch(String then, Runnable submissions) {
-        throw new UnsupportedOperationException("Batches are not available yet");
+        requireArgument(then, "name of the then task");
+        requireArgument(submissions, "submissions of a batch");
+        if (registry.get().find(then).filter(StoredBatchResult::canReceive).isEmpty()) {
+            throw new IllegalArgumentException("The batch is not submitted, because '" + then
+                    + "' is not a durable task of this node"
+                    + " with one parameter of type BatchResult or none. Durable tasks are " + durableNames() + ".");
+        }
+        if (!manager.store().supportsBatches()) {
+            throw new IllegalArgumentException(
+                    "The batch is not submitted, because the task store does not support batches. Set ha.task-store.type=jdbc.");
+        }
+        return manager.batches().parents().submit(FailureHandlers.submissionId(manager.nextId()), then, submissions);
+    }
+
+    /** Returns the staging that receives the submissions of the current thread, or null. */
+    private @Nullable BatchStaging staging() {
+        return manager.batchesIfRunning()
+                .map(batches -> batches.parents().current())
+                .orElse(null);
+    }
+
+    private List<TaskRecord> stage(BatchStaging staging, List<PreparedSubmission> submissions) {
+        TaskStore store = manager.store();
+        Instant now = store.now();
+        return staging.add(submissions.stream()
+                .<Function<String, TaskRecord>>map(submission -> id -> {
+                    if (submission.key != null) {
+                        throw new IllegalArgumentException(
+                                "Task '" + submission.task + "' is not submitted, because a child of a batch"
+                                        + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
+                                        + " or let a child submit this task.");
+                    }
+                    TaskRecord child = submission.toRecord(id, now);
+                    requireFit(store, child);
+                    return child;
+                })
+                .toList());
+    }
+
+    private static <T> CompletableFuture<T> resultOfUnreleasedChild(String child) {
+        return CompletableFuture.failedFuture(
+                new IllegalStateException(
+                        "The result of task " + child + " is not available here, because"
+                                + " the children of a batch start only after their parent has finished. Read the result from the BatchResult."));
+    }
+
+    @Override
+    public boolean hasUnfinishedBatch(TaskDefinition task) {
+        return manager.batchesIfRunning()
+                .filter(batches -> batches.hasUnfinishedRun(task, null))
+                .isPresent();
+    }
+
+    @Override
+    public void beforeDirectCall(TaskDefinition task) {
+        manager.batchesIfRunning().ifPresent(batches -> batches.parents().checkDirectCall(task));
     }
 
     @Override
@@ -498,6 +555,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
         requireArgument(taskId, "id of the task");
         requireArgument(type, "type of the result");
+        BatchStaging staging = staging();
+        if (staging != null && taskId.startsWith(staging.id())) {
+            return resultOfUnreleasedChild(taskId);
+        }
         CompletableFuture<@Nullable T> result = new CompletableFuture<>();
         completeWhenFinished(taskId, type::cast, result);
         return result;
@@ -521,7 +582,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             CompletableFuture<@Nullable T> result, TaskRecord record, Function<@Nullable Object, @Nullable T> cast) {
         try {
             switch (record.state()) {
-                case SUCCEEDED -> result.complete(cast.apply(readResult(record)));
+                case SUCCEEDED -> result.complete(cast.apply(readResult(record, registry.get(), codec)));
                 case CANCELLED ->
                     result.completeExceptionally(new CancellationException("Task " + record + " was cancelled"));
                 default -> result.completeExceptionally(toException(record));
@@ -531,10 +592,12 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    private @Nullable Object readResult(TaskRecord record) {
+    static @Nullable Object readResult(TaskRecord record, TaskRegistry registry, ArgumentCodec codec) {
         String json = record.result();
         try {
-            return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
+            return json == null
+                    ? null
+                    : codec.readResult(definition(record, registry), json.getBytes(StandardCharsets.UTF_8));
         } catch (TaskResultException e) {
             // The codec has neither the id of the task nor the node.
             throw new TaskResultException(
@@ -542,9 +605,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    private TaskDefinition definition(TaskRecord record) {
-        return registry.get()
-                .find(record.task())
+    private static TaskDefinition definition(TaskRecord record, TaskRegistry registry) {
+        return registry.find(record.task())
                 .orElseThrow(() -> new HaException(
                         "Cannot deserialize the result of " + record + ", because this node has no task '"
                                 + record.task() + "'. Read the result on a node that has the task."));
@@ -575,7 +637,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String error = failure.error();
         return error == null
                 ? new TaskException(message, record.task(), record.id(), node, TaskOutcome.RAN, null)
-                : codec.readError(definition(record), error.getBytes(StandardCharsets.UTF_8), node)
+                : codec.readError(definition(record, registry.get()), error.getBytes(StandardCharsets.UTF_8), node)
                         .error();
     }
 

@@ -21,6 +21,7 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.BatchIds;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskFlow;
 import org.hatask.spi.TaskRecord;
@@ -49,10 +50,17 @@ record FailureHandlers(
      */
     private static final String FROM_DEFAULT_HANDLER = "-after-failure";
 
+    /** Has the same meaning at the start of the id of a batch and of its members, whose ids have a fixed length. */
+    static final String BATCH_FROM_DEFAULT_HANDLER = BatchIds.PREFIX + "00000000";
+
+    static boolean followsDefaultHandler(String taskId) {
+        return taskId.endsWith(FROM_DEFAULT_HANDLER) || taskId.startsWith(BATCH_FROM_DEFAULT_HANDLER);
+    }
+
     /** Returns the id for a task that the current thread submits. */
     static String submissionId(String newId) {
         boolean inherits = TaskContext.find()
-                .filter(running -> running.taskId().endsWith(FROM_DEFAULT_HANDLER))
+                .filter(running -> followsDefaultHandler(running.taskId()))
                 .isPresent();
         return inherits ? newId + FROM_DEFAULT_HANDLER : newId;
     }
@@ -101,7 +109,7 @@ record FailureHandlers(
         Optional<HandlerReference> declared =
                 registry.find(task.task()).flatMap(own -> HandlerReference.of(registry, own));
         return Stream.concat(declared.stream(), stored.stream())
-                .filter(handler -> !handler.isDefault() || !task.id().endsWith(FROM_DEFAULT_HANDLER))
+                .filter(handler -> !handler.isDefault() || !followsDefaultHandler(task.id()))
                 .sorted(Comparator.comparing(HandlerReference::isDefault))
                 .findFirst();
     }
@@ -172,7 +180,7 @@ record FailureHandlers(
     /** Creates the record of a handler, with as much of the snapshot as fits into the store. */
     private TaskRecord record(HandlerReference handler, String context, FailureSnapshot snapshot) {
         Optional<TaskDefinition> own = registry.find(handler.task());
-        boolean fromDefault = handler.isDefault() || snapshot.id().endsWith(FROM_DEFAULT_HANDLER);
+        boolean fromDefault = handler.isDefault() || followsDefaultHandler(snapshot.id());
         String id = ids.get() + (fromDefault ? FROM_DEFAULT_HANDLER : "");
         TaskRecord record = null;
         for (FailureSnapshot candidate : List.of(snapshot, snapshot.shortened(true), snapshot.shortened(false))) {

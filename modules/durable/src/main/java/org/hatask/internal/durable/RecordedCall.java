@@ -13,9 +13,13 @@ record RecordedCall(String context, String arguments) {
 
     static RecordedCall of(TaskRecord record) {
         // The arguments of a schedule can change, so they are stored in its recurrence.
-        String text = record.recurrence() == null
-                ? record.arguments()
-                : record.recurrence().arguments();
+        return parse(
+                record.recurrence() == null
+                        ? record.arguments()
+                        : record.recurrence().arguments());
+    }
+
+    static RecordedCall parse(String text) {
         int end = text.startsWith("#") ? text.indexOf('\n') : -1;
         return end < 0 ? new RecordedCall("", text) : new RecordedCall(text.substring(1, end), text.substring(end + 1));
     }

@@ -217,9 +217,7 @@ public final class Schedules {
         if (schedule == null) {
             // A task with a schedule's idempotency key but without a recurrence is a schedule that was removed after
             // the claim.
-            boolean wasRemoved =
-                    KEY.equals(run.key()) || String.valueOf(run.key()).startsWith(KEY + " ");
-            return wasRemoved ? record -> Transitions.skipRun(record, store.now()) : null;
+            return isSchedule(run) ? record -> Transitions.skipRun(record, store.now()) : null;
         }
         if (KEY.equals(run.key()) && !isDeclared(schedule.declarations())) {
             // The schedule is about to become dormant.
@@ -227,6 +225,10 @@ public final class Schedules {
         }
         Instant now = store.now();
         Instant startable = startableSince(run, schedule.next());
+        if (run.dueAt().isAfter(startable)
+                && registry.find(run.task()).map(TaskDefinition::then).isPresent()) {
+            startable = run.dueAt(); // The run was postponed until the batch of the previous run had finished.
+        }
         if (TaskRuns.runAttempt(run) > 1
                 || schedule.isManualRun()
                 || startable.plus(Recurrence.MISFIRE_THRESHOLD).isAfter(now)) {
@@ -247,6 +249,11 @@ public final class Schedules {
         onMissed.accept(new ScheduleMissedEvent(
                 registry.currentName(run.task()), idOf(run), schedule.next(), times, schedule.misfire()));
         return skips ? record -> Transitions.skipRun(record, store.now()) : null;
+    }
+
+    /** Returns whether the record belongs to a schedule, even if the schedule was removed. */
+    static boolean isSchedule(TaskRecord record) {
+        return KEY.equals(record.key()) || String.valueOf(record.key()).startsWith(KEY + " ");
     }
 
     /** Returns whether a live node declares the schedule. Reads the store only if this node does not declare the schedule. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.deser.std.StdDelegatingDeserializer;
@@ -178,7 +179,7 @@ public final class TaskJson {
                 : Optional.empty();
     }
 
-    private static String toJson(Object value) {
+    static String toJson(Object value) {
         try {
             return JSON.writeValueAsString(value);
         } catch (JsonProcessingException e) {
@@ -186,7 +187,16 @@ public final class TaskJson {
         }
     }
 
+    /** Reads a value of a class that is not generic. Returns empty if the JSON is invalid. */
+    static <T> Optional<T> read(String json, Class<T> type) {
+        return read(json, JSON.constructType(type));
+    }
+
     private static <T> Optional<T> read(String json, TypeReference<T> type) {
+        return read(json, JSON.constructType(type));
+    }
+
+    private static <T> Optional<T> read(String json, JavaType type) {
         try {
             return Optional.ofNullable(JSON.readValue(json, type));
         } catch (IOException | RuntimeException e) {

@@ -260,6 +260,10 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return runtime.orElseThrow(() -> new HaException(notRunningReason())).batches;
     }
 
+    Optional<Batches> batchesIfRunning() {
+        return runtime.map(current -> current.batches);
+    }
+
     /**
      * Cancels the task.
      *
@@ -275,7 +279,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * @return the changed task; empty if the task does not exist or is in another state
      */
     public Optional<TaskRecord> retry(String taskId) {
-        return change(taskId, task -> Transitions.retry(task, store().now()));
+        return change(taskId, task -> Transitions.retry(task, store().now()), this::restart);
+    }
+
+    private List<Boolean> restart(List<TaskRecord> tasks) {
+        return runtime.map(current -> current.batches.restart(tasks)).orElseGet(() -> store().replace(tasks));
     }
 
     /**
@@ -297,7 +305,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                 record.cancelRequested() ? Optional.empty() : Optional.of(Transitions.cancel(record, store().now()));
         Set<TaskState> unfinished =
                 states.stream().filter(state -> !state.isFinal()).collect(Collectors.toSet());
-        BulkResult result = unfinished.isEmpty() ? new BulkResult(0, false) : changeAll(task, unfinished, atMost, step);
+        BulkResult result = unfinished.isEmpty()
+                ? new BulkResult(0, false)
+                : changeAll(task, unfinished, atMost, step, store()::replace);
         if (!states.contains(TaskState.FAILED) || result.changed() == atMost) {
             return new BulkResult(result.changed(), result.more() || states.contains(TaskState.FAILED));
         }
@@ -317,7 +327,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * @param atMost the maximum number of tasks to change
      */
     public BulkResult retryAll(String task, Set<TaskState> states, int atMost) {
-        return changeAll(task, states, atMost, record -> Optional.of(Transitions.retry(record, store().now())));
+        return changeAll(
+                task, states, atMost, record -> Optional.of(Transitions.retry(record, store().now())), this::restart);
     }
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */
@@ -418,12 +429,16 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     private BulkResult changeAll(
-            String task, Set<TaskState> states, int atMost, Function<TaskRecord, Optional<TaskRecord>> step) {
+            String task,
+            Set<TaskState> states,
+            int atMost,
+            Function<TaskRecord, Optional<TaskRecord>> step,
+            Function<List<TaskRecord>, List<Boolean>> write) {
         int changed = 0;
         boolean more = false;
         for (String name : namesOf(task)) {
             BulkResult resultForName =
-                    new BulkChange(store(), step, this::onChanged).run(name, states, atMost - changed);
+                    new BulkChange(store(), step, write, this::onChanged).run(name, states, atMost - changed);
             changed += resultForName.changed();
             more |= resultForName.more();
         }
@@ -564,13 +579,18 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     private void onChanged(TaskRecord task) {
         runtime.ifPresent(current -> {
             current.results.notifyWaiters(task);
+            current.batches.onChanged(task);
             current.worker.wake();
         });
     }
 
     /** Changes a stored task as described in {@link Schedules.TaskUpdater}. */
     Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
-        TaskStore store = store();
+        return change(taskId, step, store()::replace);
+    }
+
+    private Optional<TaskRecord> change(
+            String taskId, UnaryOperator<TaskRecord> step, Function<List<TaskRecord>, List<Boolean>> write) {
         for (int i = 0; i < MAX_TRIES; i++) {
             Optional<TaskRecord> task = find(taskId);
             if (task.isEmpty()) {
@@ -582,7 +602,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
             } catch (IllegalTransitionException e) {
                 return Optional.empty();
             }
-            if (store.replace(List.of(changed)).get(0)) {
+            if (write.apply(List.of(changed)).get(0)) {
                 onChanged(changed);
                 return Optional.of(changed);
             }

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.hatask.BatchResult;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
@@ -78,6 +79,7 @@ final class TaskWorker {
             TaskManager.DurableDependencies dependencies,
             ClusterLimits limits,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
+            Function<String, BatchResult> batchResults,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
         this.store = store;
@@ -103,6 +105,7 @@ final class TaskWorker {
                 claimedTasks,
                 dependencies,
                 replacementStep,
+                batchResults,
                 settings.pollInterval(),
                 nanoTime,
                 onWritten,

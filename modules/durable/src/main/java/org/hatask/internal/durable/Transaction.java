@@ -1,6 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.spi.TaskRecord;
 import org.slf4j.Logger;
@@ -60,6 +61,11 @@ public final class Transaction {
         } else {
             action.accept(Completion.COMMITTED);
         }
+    }
+
+    /** Returns the value for this key in the open transaction. A savepoint, or a rollback to one, starts with no values. */
+    static <T> T sinceLastSavepoint(Object key, Class<T> type, Supplier<T> newValue) {
+        return type.cast(TransactionScope.sinceLastSavepoint(key, newValue));
     }
 
     /**

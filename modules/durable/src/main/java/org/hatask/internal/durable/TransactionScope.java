@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.hatask.internal.durable.Transaction.Completion;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,8 @@ public final class TransactionScope implements TransactionSynchronization {
 
     /** The tasks that wait for the commit, by name and idempotency key. */
     private final Map<List<String>, TaskRecord> tasksByIdempotencyKey = new HashMap<>();
+
+    private final Map<Object, Object> valuesSinceSavepoint = new IdentityHashMap<>(2);
 
     private boolean committed;
 
@@ -191,6 +194,10 @@ public final class TransactionScope implements TransactionSynchronization {
         });
     }
 
+    static Object sinceLastSavepoint(Object key, Supplier<?> newValue) {
+        return currentOrNew().valuesSinceSavepoint.computeIfAbsent(key, any -> newValue.get());
+    }
+
     /** Returns whether the calling thread is in a transaction callback whose exceptions Spring only logs. */
     static boolean swallowsExceptions() {
         return isCalledFrom(SWALLOWING_METHODS);
@@ -211,6 +218,7 @@ public final class TransactionScope implements TransactionSynchronization {
 
     @Override
     public void savepoint(Object savepoint) {
+        valuesSinceSavepoint.clear();
         if (!actions.isEmpty()) {
             savepoints.put(savepoint, actions.size());
         }
@@ -218,6 +226,7 @@ public final class TransactionScope implements TransactionSynchronization {
 
     @Override
     public void savepointRollback(Object savepoint) {
+        valuesSinceSavepoint.clear();
         int retained = savepoints.getOrDefault(savepoint, 0);
         savepoints.values().removeIf(size -> size > retained);
         runActions(retained, Completion.ROLLED_BACK);

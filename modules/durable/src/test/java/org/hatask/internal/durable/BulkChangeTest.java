@@ -31,7 +31,7 @@ class BulkChangeTest {
 
     private TaskManager.BulkResult change(
             Set<TaskState> states, int atMost, Function<TaskRecord, Optional<TaskRecord>> step) {
-        return new BulkChange(store, step, task -> told.add(task.id())).run("mail", states, atMost);
+        return new BulkChange(store, step, store::replace, task -> told.add(task.id())).run("mail", states, atMost);
     }
 
     private Optional<TaskRecord> cancelled(TaskRecord task) {

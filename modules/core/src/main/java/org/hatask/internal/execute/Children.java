@@ -1,0 +1,33 @@
+package org.hatask.internal.execute;
+
+import org.hatask.TaskContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the durable tasks that one attempt of a task with {@code then} submits. The durable module implements this interface.
+ * Thread-safe.
+ */
+public interface Children {
+
+    /** Creates the collector of an attempt, on the thread that is about to call the task's method. */
+    interface Factory {
+
+        /**
+         * @param journal null if the task is not durable
+         * @return null if the attempt forms no batch
+         */
+        @Nullable
+        Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal);
+    }
+
+    /** Returns the collector of the attempt whose context is bound to the current thread, or null. */
+    static @Nullable Children current() {
+        return TaskContext.find().orElse(null) instanceof RunningAttempt attempt ? attempt.children() : null;
+    }
+
+    /** Stores all children after the method has succeeded. Blocks. If this method throws, the attempt has not succeeded. */
+    void seal();
+
+    /** Ends the collection, whether or not the attempt has succeeded. Does not block. */
+    void close();
+}

@@ -1,0 +1,129 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.hatask.spi.BatchRecord;
+import org.hatask.spi.TaskStore;
+
+/**
+ * Decides when this node makes the {@linkplain BatchSteps steps} of batches. Every node polls the batches that are due, which alone
+ * completes every batch. In addition, a node checks a batch right after it has changed a parent or a member of that batch.
+ *
+ * <p>Any thread may request a check. One thread makes all steps.
+ */
+final class BatchCoordinator {
+
+    private static final int BATCHES_PER_ROUND = 100;
+
+    /** The pause after a round of requested checks, as a multiple of its duration. Busy batches would otherwise be counted without pause. */
+    private static final int PAUSE_FACTOR = 20;
+
+    private static final Duration MAX_PAUSE = Duration.ofMillis(500);
+
+    private final TaskStore store;
+    private final Predicate<BatchRecord> step;
+    private final ScheduledExecutorService thread;
+    private final PeriodicJob poll;
+    private final PeriodicJob requestedChecks;
+    private final PeriodicJob nextSteps;
+    private final Set<String> requested = ConcurrentHashMap.newKeySet();
+
+    /** The batches whose next step can follow at once. */
+    private final Set<String> continuing = new LinkedHashSet<>();
+
+    /** Whether a round of requested checks is queued, running or followed by its pause. */
+    private final AtomicBoolean isChecking = new AtomicBoolean();
+
+    /** @param step see {@link BatchSteps#advance} */
+    BatchCoordinator(
+            TaskStore store,
+            Predicate<BatchRecord> step,
+            ScheduledExecutorService thread,
+            TaskStoreMonitor storeMonitor) {
+        this.store = store;
+        this.step = step;
+        this.thread = thread;
+        poll = new PeriodicJob("poll batches", this::poll, thread, storeMonitor);
+        requestedChecks = new PeriodicJob("check batches", this::checkRequested, thread, storeMonitor);
+        nextSteps = new PeriodicJob("continue batches", this::continueSteps, thread, storeMonitor);
+    }
+
+    void start() {
+        poll.scheduleEvery(BatchSteps.MIN_CHECK_INTERVAL);
+    }
+
+    /** Requests a check of the batch with this id. Does not block. */
+    void wake(String id) {
+        requested.add(id);
+        if (isChecking.compareAndSet(false, true)) {
+            requestedChecks.runSoon();
+        }
+    }
+
+    private void poll() {
+        List<BatchRecord> due = store.dueBatches(store.now(), BATCHES_PER_ROUND);
+        advance(due);
+        // Batches that only wait must not keep this thread busy, but a backlog of markers or of old batches must
+        // shrink.
+        if (due.size() == BATCHES_PER_ROUND
+                && due.stream()
+                                .filter(batch -> batch.id().endsWith(Batch.MARKER)
+                                        || batch.state().isFinished())
+                                .count()
+                        > BATCHES_PER_ROUND / 2) {
+            poll.runSoon();
+        }
+    }
+
+    private void checkRequested() {
+        long start = System.nanoTime();
+        try {
+            advanceSome(requested);
+        } finally {
+            // Many different batches need many checks, so a full round is followed by no pause.
+            long pause = requested.size() >= BATCHES_PER_ROUND
+                    ? 0
+                    : Math.min(MAX_PAUSE.toNanos(), (System.nanoTime() - start) * PAUSE_FACTOR);
+            if (!thread.isShutdown()) {
+                thread.schedule(this::endPause, pause, TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    private void endPause() {
+        isChecking.set(false);
+        requested.stream().findAny().ifPresent(this::wake);
+    }
+
+    private void continueSteps() {
+        advanceSome(continuing);
+    }
+
+    private void advanceSome(Set<String> ids) {
+        List<String> some = ids.stream().limit(BATCHES_PER_ROUND).toList();
+        some.forEach(ids::remove);
+        advance(some.isEmpty() ? List.of() : store.findBatches(some));
+    }
+
+    private void advance(List<BatchRecord> batches) {
+        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        for (BatchRecord batch : batches) {
+            steps.run(() -> {
+                if (step.test(batch)) {
+                    continuing.add(batch.id());
+                }
+            });
+        }
+        if (!continuing.isEmpty()) {
+            nextSteps.runSoon();
+        }
+        steps.throwIfFailed();
+    }
+}

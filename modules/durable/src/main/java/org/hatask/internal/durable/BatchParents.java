@@ -1,0 +1,187 @@
+package org.hatask.internal.durable;
+
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.BatchState;
+import org.hatask.HaTasks;
+import org.hatask.TaskContext;
+import org.hatask.internal.execute.Children;
+import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.BatchRecord;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tracks the parents that stage children on this node, and reports submissions that escape their batch. Thread-safe. */
+final class BatchParents implements Children.Factory {
+
+    private static final Logger log = LoggerFactory.getLogger(BatchParents.class);
+    private static final StackWalker STACK = StackWalker.getInstance(
+            Set.of(StackWalker.Option.RETAIN_CLASS_REFERENCE, StackWalker.Option.SHOW_HIDDEN_FRAMES));
+
+    private final TaskStore store;
+    private final TaskManager.DurableDependencies dependencies;
+    private final Consumer<String> wake;
+    private final Set<BatchStaging> active = ConcurrentHashMap.newKeySet();
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
+    /** The staging of the call of {@link HaTasks#batch} on the current thread. */
+    private final ThreadLocal<@Nullable BatchStaging> block = new ThreadLocal<>();
+
+    /** @param wake requests a check of the batch with this id */
+    BatchParents(TaskStore store, TaskManager.DurableDependencies dependencies, Consumer<String> wake) {
+        this.store = store;
+        this.dependencies = dependencies;
+        this.wake = wake;
+    }
+
+    @Override
+    public @Nullable Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal) {
+        TaskRecord record = journal instanceof AttemptJournal stored ? stored.record() : null;
+        // A version without `then` still continues the batch of an earlier attempt, whose children would otherwise be
+        // lost.
+        Optional<BatchStaging.Position> resumed = BatchStaging.Position.of(record == null ? null : record.checkpoint());
+        if (task.then() == null && resumed.isEmpty()) {
+            return null;
+        }
+        Instant scheduledTime = attempt.scheduledTime().orElse(null);
+        Batch.Parent parent = new Batch.Parent(
+                task.name(),
+                record == null ? null : record.id(),
+                record == null ? attempt.attempt() : record.attempt(),
+                incarnation(),
+                scheduledTime == null ? null : Batch.scheduleOf(task.name(), record),
+                scheduledTime);
+        String id = record == null ? Batch.idFor(attempt.taskId()) : Batch.idFor(record);
+        BatchStaging staging = start(resumed.orElse(emptyPosition(id)), parent, task.then(), attempt::isCancelled);
+        if (journal instanceof AttemptJournal stored) {
+            stored.stageWith(staging);
+        }
+        return staging;
+    }
+
+    private String incarnation() {
+        return dependencies.cluster().view().self().incarnation();
+    }
+
+    private static BatchStaging.Position emptyPosition(String id) {
+        return new BatchStaging.Position(id, new Batch.Size(0, 0, 0));
+    }
+
+    private BatchStaging start(
+            BatchStaging.Position position, Batch.Parent parent, @Nullable String then, BooleanSupplier isStopped) {
+        TaskRegistry registry = dependencies.registry().get();
+        StagedTask staged = then == null
+                ? null
+                : StagedTask.then(
+                        registry.find(then).orElseThrow(),
+                        dependencies.executor().callerContext().capture(then),
+                        registry,
+                        dependencies.cluster().view());
+        BatchStaging staging = new BatchStaging(store, position, parent, staged, isStopped, closed -> {
+            active.remove(closed);
+            if (parent.taskId() == null) {
+                wake.accept(closed.id());
+            }
+        });
+        active.add(staging);
+        return staging;
+    }
+
+    /** Implements {@link HaTasks#batch}. Only the commit marker joins the transaction, so a batch of any size adds one insert to it. */
+    String submit(String newId, String then, Runnable submissions) {
+        BatchStaging enclosing = current();
+        if (enclosing != null) {
+            throw new IllegalStateException(
+                    "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
+                            + " nothing is submitted. For a nested batch, submit a child that has @HaTask(then = …).");
+        }
+        String id = Batch.idFor(newId);
+        BatchStaging staging =
+                start(emptyPosition(id), new Batch.Parent(null, null, 1, incarnation(), null, null), then, () -> true);
+        block.set(staging);
+        try {
+            submissions.run();
+            staging.seal();
+            Instant now = store.now();
+            BatchRecord marker = new BatchRecord(id + Batch.MARKER, 0, BatchState.STAGING, null, now, now, "");
+            if (Transaction.isOpen() && !store.joinsTransaction()) {
+                Transaction.writeAfterCommit(
+                        "the submission of batch " + id, () -> store.submitBatch(marker), reason -> {});
+            } else {
+                store.submitBatch(marker);
+            }
+            Transaction.onCompletion(completion -> staging.close());
+            return id;
+        } catch (Throwable e) {
+            staging.close();
+            throw e;
+        } finally {
+            block.remove();
+        }
+    }
+
+    /** Returns the staging that receives the submissions of the current thread, or null. */
+    @Nullable
+    BatchStaging current() {
+        BatchStaging inBlock = block.get();
+        return inBlock == null && Children.current() instanceof BatchStaging inTask ? inTask : inBlock;
+    }
+
+    /** Returns whether the parent of a batch, which is not a stored task, may still be running. */
+    boolean mayBeRunning(Batch batch, Instant now) {
+        if (batch.parent.incarnation().equals(incarnation())) {
+            return active.stream().anyMatch(staging -> staging.id().equals(batch.id()));
+        }
+        return now.isBefore(batch.changedAt.plusSeconds(10))
+                || dependencies.cluster().view().members().stream()
+                        .anyMatch(node -> node.incarnation().equals(batch.parent.incarnation()));
+    }
+
+    /** Logs once if a parent calls a direct task, which runs in another context and possibly on another node. */
+    void checkDirectCall(TaskDefinition called) {
+        BatchStaging staging = active.isEmpty() ? null : current();
+        if (staging != null && warned.add(staging.parent().name() + " calls " + called)) {
+            log.warn(
+                    "The direct task {} is called while batch {} collects its children. If {} submits durable tasks, they are not"
+                            + " children and start at once. In that case, submit them in the parent. Otherwise ignore this message",
+                    called,
+                    staging.id(),
+                    called);
+        }
+    }
+
+    /** Logs once if a lambda of a running parent's class submits a task on a thread without a context, as in a parallel stream. */
+    void checkSubmissionWithoutBatch(TaskDefinition submitted) {
+        if (active.isEmpty() || TaskContext.find().isPresent()) {
+            return;
+        }
+        Set<Class<?>> lambdaHosts = STACK.walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
+                .filter(Class::isHidden)
+                .map(Class::getNestHost)
+                .collect(Collectors.toSet()));
+        active.stream()
+                .flatMap(staging -> Stream.ofNullable(staging.parent().name()))
+                .flatMap(name -> dependencies.registry().get().find(name).stream())
+                .filter(parent ->
+                        lambdaHosts.contains(parent.method().getDeclaringClass().getNestHost()))
+                .filter(parent -> warned.add(parent + " submits " + submitted))
+                .forEach(parent -> log.warn(
+                        "Task {} is submitted on the thread {}, probably by the running task {}. That thread has no TaskContext, so the"
+                                + " task is not a child of the batch and starts at once. Submit children on the parent's thread, or"
+                                + " inside TaskContext.callWith(…)",
+                        submitted,
+                        Thread.currentThread().getName(),
+                        parent));
+    }
+}

@@ -1,0 +1,233 @@
+package org.hatask.internal.durable;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.hatask.BatchResult;
+import org.hatask.BatchState;
+import org.hatask.BatchStatus;
+import org.hatask.HaException;
+import org.hatask.TaskState;
+import org.hatask.internal.codec.Redactor.Part;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.TaskFailure;
+import org.hatask.spi.TaskRecord;
+import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/** The argument of a {@code then} task. The counts come from the task's record, and the parts from the store. Thread-safe. */
+final class StoredBatchResult implements BatchResult {
+
+    private static final int FIRST_PAGE = 16;
+    private static final int MAX_PAGE = 500;
+    private static final int PAGE_CHARACTERS = 4 << 20;
+
+    /** The stored form. */
+    record Counts(
+            String id,
+            int round,
+            int indexes,
+            long succeeded,
+            long failed,
+            long cancelled,
+            @Nullable Instant scheduledTime) {}
+
+    private final Counts counts;
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final ArgumentCodec codec;
+
+    /** @throws CodecException if the argument is corrupt */
+    StoredBatchResult(String argument, TaskStore store, TaskRegistry registry, ArgumentCodec codec) {
+        this.counts = TaskJson.read(argument, Counts.class)
+                .orElseThrow(() -> new CodecException("The stored BatchResult is corrupt.", null));
+        this.store = store;
+        this.registry = registry;
+        this.codec = codec;
+    }
+
+    /** Returns whether a task can be a {@code then} task. */
+    static boolean canReceive(TaskDefinition task) {
+        return task.isDurable()
+                && (task.parameterTypes().isEmpty()
+                        || task.parameterTypes().equals(List.of(BatchResult.class))
+                                && !task.flow().isKeyed());
+    }
+
+    static String argumentOf(Batch batch) {
+        BatchStatus status = batch.status();
+        return TaskJson.toJson(new Counts(
+                batch.id(),
+                batch.round,
+                batch.size.indexes(),
+                status.succeeded(),
+                status.failed(),
+                status.cancelled(),
+                status.scheduledTime()));
+    }
+
+    @Override
+    public String id() {
+        return counts.id();
+    }
+
+    @Override
+    public long succeeded() {
+        return counts.succeeded();
+    }
+
+    @Override
+    public long failed() {
+        return counts.failed();
+    }
+
+    @Override
+    public long cancelled() {
+        return counts.cancelled();
+    }
+
+    @Override
+    public Optional<Instant> scheduledTime() {
+        return Optional.ofNullable(counts.scheduledTime());
+    }
+
+    @Override
+    public int round() {
+        return counts.round();
+    }
+
+    @Override
+    public Stream<Part> parts() {
+        return outcomes().map(this::toPart);
+    }
+
+    @Override
+    public Stream<Part> failures() {
+        return allSucceeded()
+                ? Stream.empty()
+                : outcomes()
+                        .filter(child -> child.state() != TaskState.SUCCEEDED)
+                        .map(this::toPart);
+    }
+
+    @Override
+    public String toString() {
+        return "batch " + id() + " (" + succeeded() + " succeeded, " + failed() + " failed, " + cancelled()
+                + " cancelled)";
+    }
+
+    /** @param last the child, or the last {@code then} task that follows from the child */
+    private record ChildOutcome(TaskRecord child, TaskState state, TaskRecord last) {}
+
+    private Stream<ChildOutcome> outcomes() {
+        return StreamSupport.stream(new Pages(), false);
+    }
+
+    /** Reads the children. A page is as large as the sizes of the earlier children allow. */
+    private final class Pages extends Spliterators.AbstractSpliterator<ChildOutcome> {
+
+        private final Deque<ChildOutcome> page = new ArrayDeque<>();
+        private int nextIndex;
+        private int largest = 1;
+        private long found;
+        private long foundFailed;
+
+        Pages() {
+            super(Long.MAX_VALUE, Spliterator.ORDERED | Spliterator.NONNULL);
+        }
+
+        @Override
+        public boolean tryAdvance(Consumer<? super ChildOutcome> action) {
+            while (page.isEmpty() && nextIndex < counts.indexes()) {
+                readPage();
+            }
+            if (!page.isEmpty()) {
+                action.accept(page.remove());
+                return true;
+            }
+            if (total() - found > Math.max(0, failed() - foundFailed)) {
+                throw new HaException("The results of batch " + id() + " are incomplete, because " + (total() - found)
+                        + " children were deleted or cannot be read on this node. The log lists unreadable records.");
+            }
+            return false;
+        }
+
+        private void readPage() {
+            int size = found == 0 ? FIRST_PAGE : Math.max(1, Math.min(MAX_PAGE, PAGE_CHARACTERS / largest));
+            int end = Math.min(counts.indexes(), nextIndex + size);
+            List<TaskRecord> children = store.find(IntStream.range(nextIndex, end)
+                    .mapToObj(i -> BatchIds.child(id(), i))
+                    .toList());
+            Map<String, Batch> inner = Batch.findAll(
+                            store, children.stream().map(Batch::idFor).toList())
+                    .stream()
+                    .collect(Collectors.toMap(Batch::id, batch -> batch));
+            nextIndex = end;
+            children.stream().sorted(Comparator.comparing(TaskRecord::id)).forEach(child -> {
+                ChildOutcome outcome = outcomeOf(child, child, inner.get(Batch.idFor(child)));
+                String result = outcome.last().result();
+                largest = Math.max(largest, child.arguments().length() + (result == null ? 0 : result.length()));
+                found++;
+                foundFailed += outcome.state() == TaskState.FAILED || outcome.state() == TaskState.PARKED ? 1 : 0;
+                page.add(outcome);
+            });
+        }
+    }
+
+    private ChildOutcome outcomeOf(TaskRecord child, TaskRecord last, @Nullable Batch inner) {
+        if (last.state() != TaskState.SUCCEEDED || inner == null || inner.state == BatchState.ABANDONED) {
+            return new ChildOutcome(child, last.state(), last);
+        }
+        if (inner.state == BatchState.CANCELLED || !inner.state.isFinished()) {
+            return new ChildOutcome(child, inner.state.isFinished() ? TaskState.CANCELLED : TaskState.RUNNING, last);
+        }
+        return store.find(List.of(inner.thenId())).stream()
+                .map(then -> outcomeOf(
+                        child, then, Batch.find(store, Batch.idFor(then)).orElse(null)))
+                .findFirst()
+                .orElse(new ChildOutcome(child, TaskState.FAILED, last));
+    }
+
+    private Part toPart(ChildOutcome outcome) {
+        TaskRecord child = outcome.child();
+        TaskFailure failure = outcome.last().failure();
+        return new Part(
+                child.id(),
+                registry.currentName(child.task()),
+                arguments(child),
+                outcome.state(),
+                outcome.state() == TaskState.SUCCEEDED
+                        ? DurableTasks.readResult(outcome.last(), registry, codec)
+                        : null,
+                failure == null ? null : failure.message());
+    }
+
+    private List<@Nullable Object> arguments(TaskRecord child) {
+        TaskDefinition task = registry.find(child.task()).orElse(null);
+        try {
+            return task == null
+                    ? List.of()
+                    : Arrays.asList(codec.readArguments(
+                            task, RecordedCall.of(child).arguments().getBytes(StandardCharsets.UTF_8)));
+        } catch (CodecException e) {
+            return List.of(); // Such a child is parked, and its error names the cause.
+        }
+    }
+}

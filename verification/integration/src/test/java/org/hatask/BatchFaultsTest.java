@@ -1,0 +1,280 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.BatchJobs.CLOSED;
+import static org.hatask.BatchJobs.RUNS;
+import static org.hatask.BatchJobs.STARTED;
+import static org.hatask.BatchesTest.eventually;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import org.hatask.internal.durable.Batches;
+import org.hatask.internal.durable.MemoryTaskStore;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.util.ReflectionUtils;
+
+/** Kills and freezes nodes before and after each write of a batch, and tests schedules and corrupt data. */
+@HaClusterTest(nodes = 0, classes = BatchFaultsTest.Application.class)
+@Timeout(900)
+class BatchFaultsTest {
+
+    private enum Fault {
+        KILL,
+        FREEZE,
+        /** The store call fails, before or after it has taken effect. */
+        ERROR
+    }
+
+    private static final Set<String> WRITES = Set.of("changeBatch", "replace");
+    private static final List<ScheduleMissedEvent> MISSED = new CopyOnWriteArrayList<>();
+    private static final Map<String, String> WORKERS = new ConcurrentHashMap<>();
+    private static final AtomicLong CLOCK_OFFSET = new AtomicLong();
+    private static final AtomicInteger STEPS_LEFT = new AtomicInteger();
+
+    private static volatile MemoryTaskStore store;
+    private static volatile Fault fault;
+    private static volatile @Nullable String victim;
+    private static volatile CompletableFuture<Void> thawed;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Import(BatchJobs.class)
+    static class Application {
+
+        @Bean
+        @Primary
+        TaskStore store(Environment environment) {
+            String node = environment.getRequiredProperty("ha.node.id");
+            boolean isShared = environment.getProperty("shared", Boolean.class, true);
+            MemoryTaskStore own = store;
+            AtomicBoolean isDead = new AtomicBoolean();
+            return (TaskStore) Proxy.newProxyInstance(
+                    TaskStore.class.getClassLoader(),
+                    new Class<?>[] {TaskStore.class},
+                    (proxy, method, arguments) -> method.getName().equals("isShared")
+                            ? isShared
+                            : invoke(own, node, isDead, method, arguments));
+        }
+
+        @EventListener
+        void on(ScheduleMissedEvent event) {
+            MISSED.add(event);
+        }
+    }
+
+    private static Object invoke(
+            TaskStore target, String node, AtomicBoolean isDead, Method method, Object[] arguments) {
+        String name = method.getName();
+        if (name.equals("close") || method.getDeclaringClass() == Object.class) {
+            return ReflectionUtils.invokeMethod(method, target, arguments);
+        }
+        passStep(node, isDead, WRITES.contains(name));
+        if (name.equals("register")) {
+            WORKERS.put(node, (String) arguments[0]);
+        }
+        Object result = ReflectionUtils.invokeMethod(method, target, arguments);
+        if (WRITES.contains(name) || name.equals("claim") && !((List<?>) result).isEmpty()) {
+            passStep(node, isDead, true);
+        }
+        return result;
+    }
+
+    private static void passStep(String node, AtomicBoolean isDead, boolean counts) {
+        if (counts && CLOSED.isEmpty() && STEPS_LEFT.decrementAndGet() == 0) {
+            isDead.set(fault == Fault.KILL);
+            victim = node;
+            if (fault == Fault.ERROR) {
+                throw new StoreUnavailableException("injected", null);
+            }
+        }
+        if (isDead.get()) {
+            throw new StoreUnavailableException("killed", null);
+        }
+        if (fault == Fault.FREEZE && node.equals(victim)) {
+            thawed.join();
+        }
+    }
+
+    @BeforeEach
+    void reset() {
+        BatchJobs.reset();
+        MISSED.clear();
+        CLOCK_OFFSET.set(0);
+        STEPS_LEFT.set(0);
+        victim = null;
+        store = new MemoryTaskStore(
+                ((InstantSource) () -> Instant.now().plusSeconds(CLOCK_OFFSET.get())).withZone(ZoneOffset.UTC),
+                1_000_000);
+    }
+
+    /** Runs one batch with a fault at this step after the parent's last line. Returns false if the then task started before the step. */
+    private static boolean runWithFault(HaTestCluster cluster, Fault kind, int step) {
+        BatchJobs.reset();
+        fault = kind;
+        thawed = new CompletableFuture<>();
+        BatchJobs.script = (tasks, context) -> {
+            // The numbers show which attempt has staged a child.
+            BatchJobs.submitLargeParts(
+                    tasks, context.attempt() * 10 + 1, context.attempt() * 10 + 2, context.attempt() * 10 + 3);
+            if (context.attempt() == 1) {
+                STEPS_LEFT.set(step);
+            }
+        };
+        String parent = cluster.node("n1").bean(HaTasks.class).submit("parent").id();
+        eventually(() -> victim != null || !CLOSED.isEmpty());
+        String hit = victim;
+        if (hit != null && kind != Fault.ERROR) {
+            if (kind == Fault.KILL) {
+                cluster.kill(hit);
+            } else {
+                cluster.pause(hit);
+            }
+            store.release(WORKERS.get(hit));
+        }
+        Batches batches = cluster.node("n1".equals(hit) ? "n2" : "n1")
+                .bean(TaskManager.class)
+                .batches();
+        try {
+            eventually(() -> batches.findByParent(parent)
+                    .filter(batch -> batch.state() == BatchState.SUCCEEDED)
+                    .isPresent());
+        } finally {
+            victim = null;
+            thawed.complete(null);
+        }
+        if (hit != null && kind == Fault.KILL) {
+            cluster.restart(hit);
+        } else if (hit != null && kind == Fault.FREEZE) {
+            cluster.resume(hit);
+            eventually(() -> store.workers().size() == 2);
+        }
+        int base = store.find(List.of(parent)).get(0).attempt() * 10;
+        List<Integer> expected = List.of(base + 1, base + 2, base + 3);
+        await(kind + " at step " + step)
+                .during(Duration.ofMillis(200))
+                .pollInterval(Duration.ofMillis(20))
+                .untilAsserted(() -> {
+                    assertThat(Set.copyOf(STARTED)).isEqualTo(Set.copyOf(expected));
+                    assertThat(CLOSED).isNotEmpty().allSatisfy(closed -> assertThat(closed.results())
+                            .isEqualTo(expected));
+                    assertThat(batches.findByParent(parent).orElseThrow())
+                            .extracting(
+                                    BatchStatus::state, BatchStatus::round, BatchStatus::total, BatchStatus::succeeded)
+                            .containsExactly(BatchState.SUCCEEDED, 1, 3L, 3L);
+                });
+        return hit != null;
+    }
+
+    @Test
+    void aNodeThatFreezesAroundTheParentsSuccessDoublesNoChild(HaTestCluster cluster) {
+        cluster.add("n1");
+        cluster.add("n2");
+
+        for (int step : new int[] {1, 4}) {
+            assertThat(runWithFault(cluster, Fault.FREEZE, step)).isTrue();
+        }
+    }
+
+    @Proof
+    @ParameterizedTest
+    @EnumSource
+    void aFaultAtAnyStepLeadsToOneThenTaskAndOneSetOfChildren(Fault kind, HaTestCluster cluster) {
+        cluster.add("n1");
+        cluster.add("n2");
+
+        int step = 1;
+        while (runWithFault(cluster, kind, step)) {
+            step++;
+        }
+
+        assertThat(step).isGreaterThan(12);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aScheduleWaitsForItsBatchWithoutAMisfire(boolean shared, HaTestCluster cluster) {
+        cluster.add("n1", "nightly=* * * * * *", "shared=" + shared, "ha.durable.lease=1h");
+        eventually(() -> !STARTED.isEmpty());
+
+        // Together the jumps exceed the misfire threshold.
+        for (int i = 0; i < 2; i++) {
+            CLOCK_OFFSET.addAndGet(40);
+            await().during(Duration.ofMillis(1200)).until(() -> RUNS.size() == 1);
+        }
+        BatchJobs.gate.complete(null);
+
+        eventually(() -> RUNS.size() > 1);
+        assertThat(CLOSED.get(0).batch().scheduledTime()).contains(RUNS.get(0));
+        assertThat(MISSED).isEmpty();
+    }
+
+    @Test
+    void aDeletedChildCountsAsFailedAndAMissingChunkIsReported(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        String id = tasks.batch("close", () -> {
+            for (int i = 0; i < 2; i++) {
+                tasks.prepare("part", i, "").startAfter(Duration.ofDays(1)).submit();
+            }
+        });
+        eventually(() -> tasks.cancel(BatchIds.child(id, 0)));
+        tamper(id, change -> change.withDeletedTasks(List.of(BatchIds.child(id, 0))));
+        tasks.cancel(BatchIds.child(id, 1));
+
+        eventually(() -> !CLOSED.isEmpty());
+        assertThat(CLOSED.get(0).batch())
+                .extracting(BatchResult::failed, BatchResult::cancelled)
+                .containsExactly(1L, 1L);
+
+        String broken = tasks.batch("close", () -> {
+            String child = tasks.submit("part", 1, "x".repeat(300_000)).id();
+            BatchJobs.submitParts(tasks, 2);
+            tamper(BatchIds.batchOf(child).orElseThrow(), change -> change.withDeletedChunks(Set.of(0)));
+        });
+        eventually(() ->
+                String.valueOf(tasks.findBatch(broken).orElseThrow().problem()).contains("Chunk 0"));
+        cluster.node("n1").bean(TaskManager.class).batches().cancel(broken);
+        eventually(() -> tasks.findBatch(broken).orElseThrow().state() == BatchState.CANCELLED);
+    }
+
+    private static void tamper(String batch, UnaryOperator<BatchChange> change) {
+        eventually(() -> store.changeBatch(
+                change.apply(BatchChange.of(store.findBatches(List.of(batch)).get(0)))));
+    }
+}

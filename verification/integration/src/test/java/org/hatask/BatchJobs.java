@@ -1,0 +1,139 @@
+package org.hatask;
+
+import static org.hatask.Delivery.DURABLE;
+
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** Declares the tasks of the batch tests. Each parent runs a script that the test has set. */
+class BatchJobs {
+
+    /** What one execution of a {@code then} task has seen. */
+    record Closed(BatchResult batch, List<BatchResult.Part> parts) {
+
+        List<Integer> results() {
+            return BatchResult.of(null, 1, parts).results(Integer.class).toList();
+        }
+    }
+
+    interface Script {
+        void run(HaTasks tasks, TaskContext context) throws Exception;
+    }
+
+    static final List<Integer> STARTED = new CopyOnWriteArrayList<>();
+    static final List<Closed> CLOSED = new CopyOnWriteArrayList<>();
+    static final List<Instant> RUNS = new CopyOnWriteArrayList<>();
+
+    /** The numbers of the parts that throw. 0 makes {@link #close} throw, and -1 {@link #sum}. */
+    static final Set<Integer> BROKEN = ConcurrentHashMap.newKeySet();
+
+    /** Parts with a negative number wait for this gate. */
+    static volatile CompletableFuture<Void> gate = new CompletableFuture<>();
+
+    static volatile Script script = (tasks, context) -> {};
+
+    private final ObjectProvider<HaTasks> tasks;
+
+    BatchJobs(ObjectProvider<HaTasks> tasks) {
+        this.tasks = tasks;
+    }
+
+    static void reset() {
+        gate.complete(null);
+        gate = new CompletableFuture<>();
+        List.of(STARTED, CLOSED, RUNS, BROKEN).forEach(Collection::clear);
+    }
+
+    static void submitParts(HaTasks tasks, int... numbers) {
+        IntStream.of(numbers).forEach(number -> tasks.submit("part", number, ""));
+    }
+
+    /** Submits parts that are so large that two of them fill a chunk. */
+    static void submitLargeParts(HaTasks tasks, int... numbers) {
+        IntStream.of(numbers).forEach(number -> tasks.submit("part", number, "x".repeat(130_000)));
+    }
+
+    @HaTask(name = "parent", delivery = DURABLE, then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+    public void parent() throws Exception {
+        script.run(tasks.getObject(), TaskContext.current());
+    }
+
+    @HaTask(name = "direct", then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+    public void direct() throws Exception {
+        parent();
+    }
+
+    @HaTask(name = "async", delivery = DURABLE, then = "close")
+    public CompletableFuture<Void> async() {
+        TaskContext context = TaskContext.current();
+        return CompletableFuture.runAsync(() -> {
+            try {
+                TaskContext.callWith(context, () -> tasks.getObject().submit("part", 1, ""));
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        });
+    }
+
+    @HaTask(name = "escaping", delivery = DURABLE, then = "close")
+    public void escaping(int number) {
+        CompletableFuture.runAsync(() -> submitParts(tasks.getObject(), number)).join();
+    }
+
+    @HaTask(name = "nightly", then = "close")
+    @Scheduled(cron = "${nightly:-}")
+    public void nightly() {
+        RUNS.add(TaskContext.current().scheduledTime().orElseThrow());
+        submitParts(tasks.getObject(), -5);
+    }
+
+    @HaTask(name = "part", delivery = DURABLE)
+    public CompletableFuture<Integer> part(int number, String padding) throws Exception {
+        STARTED.add(number);
+        if (number < 0) {
+            gate.get();
+        }
+        return CompletableFuture.completedFuture(unlessBroken(number));
+    }
+
+    @HaTask(name = "lookup")
+    public void lookup() {}
+
+    @HaTask(name = "group", delivery = DURABLE, then = "sum")
+    public void group(int first, int second) {
+        submitParts(tasks.getObject(), first, second);
+    }
+
+    @HaTask(name = "sum", delivery = DURABLE)
+    public CompletableFuture<Integer> sum(BatchResult batch) {
+        unlessBroken(-1);
+        return CompletableFuture.completedFuture(
+                batch.results(Integer.class).mapToInt(Integer::intValue).sum());
+    }
+
+    @HaTask(name = "double", delivery = DURABLE, then = "close")
+    public void doubleAll(BatchResult batch) {
+        batch.results(Integer.class).forEach(number -> submitParts(tasks.getObject(), 2 * number));
+    }
+
+    @HaTask(name = "close", delivery = DURABLE)
+    public void close(BatchResult batch) {
+        CLOSED.add(new Closed(batch, batch.parts().toList()));
+        unlessBroken(0);
+    }
+
+    private static int unlessBroken(int number) {
+        if (BROKEN.contains(number)) {
+            throw new IllegalStateException("broken " + number);
+        }
+        return number;
+    }
+}

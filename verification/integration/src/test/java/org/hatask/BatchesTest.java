@@ -1,0 +1,307 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.BatchJobs.BROKEN;
+import static org.hatask.BatchJobs.CLOSED;
+import static org.hatask.BatchJobs.STARTED;
+import static org.hatask.BatchJobs.submitLargeParts;
+import static org.hatask.BatchJobs.submitParts;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.hatask.internal.durable.Batches;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.BatchIds;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** Tests batches on two nodes with default settings. */
+@HaClusterTest(
+        nodes = 2,
+        classes = {EngineAlone.Application.class, BatchJobs.class})
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(OutputCaptureExtension.class)
+@Timeout(300)
+class BatchesTest {
+
+    static final Duration LONG = Duration.ofSeconds(40);
+
+    final HaTestCluster cluster;
+    final HaTasks tasks;
+    final TaskManager manager;
+    final Batches batches;
+
+    BatchesTest(HaTestCluster cluster) {
+        this.cluster = cluster;
+        tasks = cluster.node("n1").bean(HaTasks.class);
+        manager = cluster.node("n2").bean(TaskManager.class);
+        batches = manager.batches();
+    }
+
+    @AfterEach
+    void reset() {
+        BatchJobs.reset();
+    }
+
+    static void eventually(Callable<Boolean> condition) {
+        await().atMost(LONG).pollInterval(Duration.ofMillis(10)).until(condition);
+    }
+
+    BatchStatus awaitState(String id, BatchState state) {
+        eventually(() ->
+                tasks.findBatch(id).filter(batch -> batch.state() == state).isPresent());
+        return tasks.findBatch(id).orElseThrow();
+    }
+
+    String batchOf(DurableTask parent) {
+        eventually(() -> batches.findByParent(parent.id()).isPresent());
+        return batches.findByParent(parent.id()).orElseThrow().id();
+    }
+
+    /** Runs the script in a durable parent, and returns the results that the then task has seen. */
+    List<Integer> run(BatchJobs.Script script) {
+        BatchJobs.script = script;
+        awaitState(batchOf(tasks.submit("parent")), BatchState.SUCCEEDED);
+        assertThat(CLOSED).hasSize(1);
+        return CLOSED.get(0).results();
+    }
+
+    @Test
+    void theThenTaskGetsTheOutcomesOfAllChildren() {
+        BROKEN.add(2);
+
+        assertThat(run((own, context) -> submitParts(own, 1, 2, 3))).containsExactly(1, 3);
+
+        BatchResult batch = CLOSED.get(0).batch();
+        assertThat(List.of(batch.total(), batch.succeeded(), batch.failed())).containsExactly(3L, 2L, 1L);
+        assertThat(batch.failures()).singleElement().satisfies(part -> {
+            assertThat(part.arguments()).containsExactly(2, "");
+            assertThat(part.error()).contains("broken 2");
+        });
+        assertThat(manager.find(awaitState(batch.id(), BatchState.SUCCEEDED).thenId())
+                        .orElseThrow()
+                        .flow()
+                        .priority())
+                .isEqualTo(1000);
+    }
+
+    @Test
+    void anEmptyBatchCompletes() {
+        assertThat(run((own, context) -> {})).isEmpty();
+    }
+
+    @Test
+    void aRetriedParentKeepsOnlyTheChildrenBeforeItsCheckpoint() {
+        List<Integer> results = run((own, context) -> {
+            if (context.checkpoint(String.class).isEmpty()) {
+                submitParts(own, 1, 2);
+                context.saveCheckpoint("two");
+                submitLargeParts(own, 91, 92, 93, 94, 95);
+                throw new IllegalStateException("first attempt");
+            }
+            submitParts(own, 3);
+        });
+
+        assertThat(results).containsExactly(1, 2, 3);
+        assertThat(STARTED).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    @Test
+    void aFailedParentReleasesNothingUntilItIsRetried() {
+        BatchJobs.script = (own, context) -> {
+            submitParts(own, context.attempt());
+            context.saveCheckpoint("saved");
+            throw new IllegalStateException("every attempt");
+        };
+        DurableTask parent = tasks.submit("parent");
+        String id = awaitState(batchOf(parent), BatchState.ABANDONED).id();
+        assertThat(STARTED).isEmpty();
+
+        BatchJobs.script = (own, context) -> submitParts(own, 3);
+        manager.retry(parent.id());
+
+        awaitState(id, BatchState.SUCCEEDED);
+        assertThat(CLOSED).singleElement().extracting(BatchJobs.Closed::results).isEqualTo(List.of(1, 2, 3));
+    }
+
+    @Test
+    void aRepeatedDirectCallSubmitsItsChildrenOnce() throws Exception {
+        BatchJobs.script = (own, context) -> {
+            submitLargeParts(own, 1, 2, 3);
+            assertThat(STARTED).isEmpty();
+            if (context.attempt() == 1) {
+                throw new IllegalStateException("first attempt");
+            }
+        };
+
+        cluster.node("n1").bean(BatchJobs.class).direct();
+
+        eventually(() -> !CLOSED.isEmpty());
+        assertThat(STARTED).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    @Test
+    void aThreadWithTheParentsContextSubmitsChildren() {
+        assertThat(awaitState(batchOf(tasks.submit("async")), BatchState.SUCCEEDED)
+                        .succeeded())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void submissionsThatEscapeTheBatchAreReported(CapturedOutput output) {
+        assertThat(awaitState(batchOf(tasks.submit("escaping", 7)), BatchState.SUCCEEDED)
+                        .total())
+                .isZero();
+        awaitState(tasks.batch("close", cluster.node("n1").bean(BatchJobs.class)::lookup), BatchState.SUCCEEDED);
+
+        assertThat(output)
+                .contains("probably by the running task escaping", "The direct task lookup is called while batch");
+        eventually(() -> STARTED.contains(7));
+    }
+
+    @Test
+    void mistakesInAParentFailAtOnce() {
+        BatchJobs jobs = cluster.node("n1").bean(BatchJobs.class);
+        String id = tasks.batch("close", () -> {
+            assertThatThrownBy(() -> jobs.part(1, "").join())
+                    .hasMessageContaining("only after their parent has finished");
+            assertThat(tasks.result(tasks.submit("part", 2, "").id(), Integer.class))
+                    .isCompletedExceptionally();
+            assertThatThrownBy(tasks.prepare("part", 3, "").idempotencyKey("k")::submit)
+                    .hasMessageContaining("Remove the key");
+            assertThatThrownBy(() -> tasks.batch("close", () -> {})).hasMessageContaining("nested batch");
+        });
+
+        assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(2);
+        assertThatThrownBy(() -> tasks.batch("part", () -> {})).hasMessageContaining("parameter of type BatchResult");
+    }
+
+    @Test
+    void aThenTaskWithItsOwnThenExtendsTheBatch() {
+        awaitState(tasks.batch("double", () -> submitParts(tasks, 1, 2)), BatchState.SUCCEEDED);
+
+        assertThat(CLOSED).singleElement().extracting(BatchJobs.Closed::results).isEqualTo(List.of(2, 4));
+    }
+
+    @Test
+    void aChildWithItsOwnBatchHasTheOutcomeOfItsThenTask() {
+        BROKEN.add(-1);
+        String id = tasks.batch("close", () -> {
+            tasks.submit("group", 10, 20);
+            submitParts(tasks, 5);
+        });
+        assertThat(awaitState(id, BatchState.SUCCEEDED).failed()).isEqualTo(1);
+        assertThat(CLOSED.get(0).parts().get(0).error()).contains("broken -1");
+
+        BROKEN.clear();
+        batches.retryFailed(id);
+
+        eventually(() -> CLOSED.size() == 2);
+        assertThat(CLOSED.get(1).results()).containsExactly(30, 5);
+        assertThat(CLOSED.get(1).batch().allSucceeded()).isTrue();
+    }
+
+    @Test
+    void aRetriedChildLeadsToAnotherRound() {
+        BROKEN.addAll(List.of(1, 2));
+        String id = tasks.batch("close", () -> submitParts(tasks, 1, 2, 3));
+        awaitState(id, BatchState.SUCCEEDED);
+
+        BROKEN.clear();
+        assertThat(manager.retry(CLOSED.get(0).parts().get(0).id())).isPresent();
+        assertThat(awaitState(id, BatchState.SUCCEEDED).failed()).isEqualTo(1);
+        batches.retryFailed(id);
+
+        eventually(() -> CLOSED.size() == 3);
+        assertThat(CLOSED).extracting(closed -> closed.batch().round()).containsExactly(1, 2, 3);
+        assertThat(CLOSED.get(2).results()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void aFailedThenTaskIsRetriedInTheSameRound() {
+        BROKEN.add(0);
+        String id = tasks.batch("close", () -> submitParts(tasks, 1));
+        awaitState(id, BatchState.FAILED);
+
+        BROKEN.clear();
+        batches.retryFailed(id);
+
+        assertThat(awaitState(id, BatchState.SUCCEEDED).round()).isEqualTo(1);
+        assertThat(STARTED).containsExactly(1);
+    }
+
+    @Test
+    void cancellingStopsChildrenAndInnerBatches() {
+        String id = tasks.batch("close", () -> {
+            tasks.prepare("part", 1, "").startAfter(Duration.ofDays(100)).submit();
+            tasks.submit("group", -2, -3);
+            submitParts(tasks, -4);
+        });
+        eventually(() -> STARTED.size() == 3);
+
+        batches.cancel(id);
+
+        assertThat(awaitState(id, BatchState.CANCELLED))
+                .extracting(BatchStatus::cancelled, BatchStatus::round)
+                .containsExactly(3L, 0);
+        assertThatThrownBy(() -> batches.retryFailed(id)).hasMessageContaining("CANCELLED");
+    }
+
+    @Test
+    void aBatchIsDeletedWithItsTasksOnlyWhenNothingIsOpenOrUnresolved() {
+        BROKEN.add(2);
+        String done = tasks.batch("close", () -> submitLargeParts(tasks, 1, 3, 4));
+        String failed = tasks.batch("close", () -> submitParts(tasks, 1, 2));
+        String open = tasks.batch("close", () -> {
+            submitParts(tasks, 1);
+            tasks.prepare("part", 5, "").startAfter(Duration.ofDays(100)).submit();
+        });
+        String then = awaitState(done, BatchState.SUCCEEDED).thenId();
+        awaitState(failed, BatchState.SUCCEEDED);
+        eventually(() -> tasks.findBatch(open).orElseThrow().succeeded() == 1);
+
+        cluster.moveClock(Duration.ofDays(8));
+
+        eventually(() -> tasks.findBatch(done).isEmpty());
+        assertThat(tasks.find(BatchIds.child(done, 2))).isEmpty();
+        assertThat(tasks.find(then)).isEmpty();
+        assertThat(tasks.find(BatchIds.child(failed, 0))).isPresent();
+        assertThat(tasks.find(BatchIds.child(open, 0))).isPresent();
+
+        manager.dismiss(BatchIds.child(failed, 1));
+        cluster.moveClock(Duration.ofDays(1));
+        eventually(() -> tasks.findBatch(failed).isEmpty());
+    }
+
+    @Test
+    @Proof
+    void aBatchWithSeveralWindowsIsCountedRetriedAndReadInOrder() {
+        BROKEN.addAll(List.of(7, 10_500));
+        String id = tasks.batch(
+                "close",
+                () -> submitParts(tasks, IntStream.rangeClosed(1, 11_000).toArray()));
+        await().atMost(Duration.ofMinutes(4)).until(() -> !CLOSED.isEmpty());
+        assertThat(awaitState(id, BatchState.SUCCEEDED).succeeded()).isEqualTo(10_998);
+
+        BROKEN.clear();
+        batches.retryFailed(id);
+
+        eventually(
+                () -> !CLOSED.isEmpty() && CLOSED.get(CLOSED.size() - 1).batch().allSucceeded());
+        assertThat(CLOSED).hasSize(2);
+        assertThat(CLOSED.get(1).results())
+                .isEqualTo(IntStream.rangeClosed(1, 11_000).boxed().toList());
+    }
+}

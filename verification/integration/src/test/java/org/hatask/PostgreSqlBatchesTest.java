@@ -1,0 +1,92 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.BatchJobs.CLOSED;
+import static org.hatask.BatchJobs.STARTED;
+import static org.hatask.BatchJobs.submitLargeParts;
+import static org.hatask.BatchJobs.submitParts;
+
+import java.util.List;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Repeats the tests of batches on PostgreSQL with default settings and the default pool, and adds those that need transactions. */
+@HaClusterTest(
+        nodes = 0,
+        classes = {PostgreSqlLimitedTasksTest.Application.class, BatchJobs.class})
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlBatchesTest extends BatchesTest {
+
+    PostgreSqlBatchesTest(HaTestCluster cluster, DatabaseServer database) {
+        super(PostgreSqlLimitedTasksTest.withNodes(cluster, database));
+    }
+
+    private TransactionTemplate transaction(int propagation) {
+        TransactionTemplate template =
+                new TransactionTemplate(cluster.node("n1").bean(PlatformTransactionManager.class));
+        template.setPropagationBehavior(propagation);
+        return template;
+    }
+
+    @Test
+    void submissionsThatAreRolledBackAreNoChildren() {
+        List<Integer> results = run((own, context) -> {
+            submitParts(own, 1);
+            transaction(TransactionDefinition.PROPAGATION_REQUIRED).executeWithoutResult(outer -> {
+                submitParts(own, 2);
+                transaction(TransactionDefinition.PROPAGATION_NESTED).executeWithoutResult(savepoint -> {
+                    submitLargeParts(own, 91, 92, 93);
+                    savepoint.setRollbackOnly();
+                });
+                submitLargeParts(own, 3, 4, 5);
+            });
+            transaction(TransactionDefinition.PROPAGATION_REQUIRED).executeWithoutResult(status -> {
+                submitLargeParts(own, 94, 95, 96);
+                status.setRollbackOnly();
+            });
+        });
+
+        assertThat(results).containsExactly(1, 2, 3, 4, 5);
+        assertThat(CLOSED.get(0).batch().total()).isEqualTo(5);
+    }
+
+    @Test
+    void aReadOnlyTransactionStoresItsChildrenWhileItRuns() {
+        TransactionTemplate readOnly = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        readOnly.setReadOnly(true);
+
+        assertThat(run((own, context) -> readOnly.executeWithoutResult(status -> {
+                    submitLargeParts(own, 1, 2, 3);
+                    assertThat(batches.findByParent(context.taskId())
+                                    .orElseThrow()
+                                    .total())
+                            .isEqualTo(2);
+                })))
+                .containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void aBatchFromOrdinaryCodeFollowsTheCallersTransaction() {
+        TransactionTemplate transaction = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        String rolledBack = transaction.execute(status -> {
+            status.setRollbackOnly();
+            return tasks.batch("close", () -> submitParts(tasks, 91));
+        });
+        String committed = transaction.execute(status -> {
+            String id = tasks.batch("close", () -> submitParts(tasks, 1));
+            awaitState(rolledBack, BatchState.ABANDONED);
+            assertThat(tasks.findBatch(id).orElseThrow().state()).isEqualTo(BatchState.STAGING);
+            return id;
+        });
+
+        awaitState(committed, BatchState.SUCCEEDED);
+        assertThat(STARTED).containsExactly(1);
+    }
+}
