@@ -232,6 +232,77 @@ class MasterOnlyLoneNodeTest {
         });
     }
 
+    @Proof
+    @Test
+    void aStartThatIgnoresTheStartTimeoutIsStuck() {
+        node.withPropertyValues(SHORT_TIMEOUT, "ha.master-only.start-timeout=1s")
+                .withBean(HangingStart.class)
+                .run(context -> {
+                    MasterComponents components = context.getBean(MasterComponents.class);
+                    try {
+                        await().until(() -> state(components), ComponentState.STUCK::equals);
+                    } finally {
+                        context.getBean(HangingStart.class).release.complete(null);
+                    }
+                    await().until(() -> state(components), ComponentState.RUNNING::equals);
+                });
+    }
+
+    /** Misbehaves in the way that the test sets. */
+    @MasterOnly
+    static class Faulty extends MasterOnlyTest.Feed {
+
+        volatile String fault = "";
+        final CompletableFuture<Void> release = new CompletableFuture<>();
+
+        Faulty() {
+            super("faulty");
+        }
+
+        @Override
+        public void stop() {
+            if (fault.isEmpty()) {
+                running = false;
+            } else if (!fault.equals("stop returns")) {
+                throw new NoClassDefFoundError(fault);
+            }
+        }
+
+        @Override
+        public boolean isRunning() {
+            if (fault.equals("isRunning throws")) {
+                throw new NoClassDefFoundError(fault);
+            } else if (fault.equals("isRunning hangs")) {
+                release.join();
+            }
+            return running;
+        }
+    }
+
+    @Proof
+    @ParameterizedTest
+    @CsvSource({"stop returns", "stop throws", "isRunning throws", "isRunning hangs"})
+    void aBeanThatMayStillRunIsStuckAndStartsInTheNextEpochOnlyAfterItsStop(String fault) {
+        node.withPropertyValues(SHORT_TIMEOUT).withBean(Faulty.class).run(context -> {
+            MasterComponents components = context.getBean(MasterComponents.class);
+            Faulty bean = context.getBean(Faulty.class);
+            await().until(() -> state(components), ComponentState.RUNNING::equals);
+            bean.fault = fault;
+
+            components.onLost(Partition.CLUSTER);
+            components.onGained(Partition.CLUSTER, 7);
+
+            try {
+                await().until(() -> state(components), ComponentState.STUCK::equals);
+            } finally {
+                bean.running = !fault.equals("stop returns");
+                bean.fault = "";
+                bean.release.complete(null);
+            }
+            await().until(() -> bean.running && bean.context.epoch().orElseThrow() == 7);
+        });
+    }
+
     /** Has a task, and therefore stops only after the drain. */
     @MasterOnly
     static class SlowListener {

@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.ClusterState;
@@ -32,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -255,6 +259,27 @@ class MasterOnlyTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> LOG, log -> log.contains(event));
     }
 
+    /** Waits until {@code /actuator/ha/status} of a node has a concern about the affected node. */
+    private static void awaitConcern(HaTestNode node, String runbook, String affected) {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            var response =
+                    (WebEndpointResponse<?>) node.bean(HaEndpoint.class).section("status", null, null, null, null);
+            HaReport.ClusterStatus status = (HaReport.ClusterStatus) response.getBody();
+            assertThat(status.level()).isEqualTo(HaReport.StatusLevel.DEGRADED);
+            assertThat(status.concerns())
+                    .anyMatch(concern -> concern.runbook().endsWith(runbook) && affected.equals(concern.node()));
+        });
+    }
+
+    /** Returns how often a bean was started on another node than before. */
+    private static long moves(String bean) {
+        List<String> starts =
+                LOG.stream().filter(event -> event.startsWith("start " + bean)).toList();
+        return IntStream.range(1, starts.size())
+                .filter(i -> !starts.get(i).equals(starts.get(i - 1)))
+                .count();
+    }
+
     private static Feed feed(HaTestNode node) {
         return node.context().getBean("feed", Feed.class);
     }
@@ -374,17 +399,26 @@ class MasterOnlyTest {
     @ParameterizedTest
     @ValueSource(strings = {"leader-latch", "lowest-node-id"})
     void beansThatFailEverywhereCauseNoElectionLoop(String strategy, HaTestCluster cluster) {
+        HaTestNode n1 = cluster.add("n1", "news=true", "ha.election.strategy=" + strategy, "ha.node.weight=100");
+        HaTestNode n2 = cluster.add("n2", "news=true", "ha.election.strategy=" + strategy, "ha.node.weight=1");
+        awaitState(n1, "feed", ComponentState.RUNNING);
+        awaitState(n1, "news", ComponentState.RUNNING);
+
+        // The lower id and the higher weight would both bring the masterships back to n1.
         FAILING.addAll(List.of("start feed n1", "start feed n2", "start news n1", "start news n2"));
-        HaTestNode n1 = cluster.add("n1", "news=true", "ha.election.strategy=" + strategy);
-        cluster.add("n2", "news=true", "ha.election.strategy=" + strategy);
+        feed(n1).running = false;
+        n1.context().getBean("news", Feed.class).running = false;
+
         ClusterState state = n1.bean(ClusterState.class);
         await().atMost(Duration.ofSeconds(60)).until(() -> state.view().members().stream()
                 .allMatch(node -> node.components().failedGroups().equals(Set.of("", "news"))));
 
-        // Each node may have got each mastership once. One more move follows when no node is better than another.
-        await().during(Duration.ofSeconds(10))
-                .atMost(Duration.ofSeconds(20))
-                .until(() -> state.view().lastEpoch() <= 3);
+        await().during(Duration.ofSeconds(10)).atMost(Duration.ofSeconds(20)).until(() -> Stream.of("feed", "news")
+                .allMatch(bean -> moves(bean) == 1));
+        for (HaTestNode node : List.of(n1, n2)) {
+            awaitConcern(node, "component-failed", "n1");
+            awaitConcern(node, "component-failed", "n2");
+        }
         long groupEpoch = state.view().assignment().lastEpoch();
         assertThat(cluster.master().bean(Ledger.class).where())
                 .isEqualTo(cluster.master().id());
@@ -396,9 +430,10 @@ class MasterOnlyTest {
     }
 
     @Proof
-    @Test
-    void aBeanThatDoesNotStopBreaksTheLivenessAndBlocksTheHandOver(HaTestCluster cluster) {
-        BLOCKING.add("stop feed n1");
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBeanThatDoesNotStopBreaksTheLivenessAndBlocksTheHandOver(boolean stopThrows, HaTestCluster cluster) {
+        (stopThrows ? FAILING : BLOCKING).add("stop feed n1");
         HaTestNode n1 = cluster.add("n1", "spring.lifecycle.timeout-per-shutdown-phase=1s");
         HaTestNode n2 = cluster.add("n2");
         ApplicationAvailability availability = n1.bean(ApplicationAvailability.class);
@@ -408,10 +443,45 @@ class MasterOnlyTest {
 
         awaitState(n1, "feed", ComponentState.STUCK);
         await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+        awaitConcern(n1, "component-stuck", "n1");
+        awaitConcern(n2, "component-stuck", "n1");
         assertThat(LOG).doesNotContain("start feed n2");
+        FAILING.clear();
         release.countDown();
         awaitLog("start feed n2");
         await().until(() -> availability.getLivenessState() == LivenessState.CORRECT);
+    }
+
+    @Test
+    void aHandOverWaitsWhileStopThrowsAndTheBeanKeepsRunning(HaTestCluster cluster) {
+        FAILING.add("stop feed n1");
+        HaTestNode n1 = cluster.add("n1");
+        HaTestNode n2 = cluster.add("n2");
+        awaitState(n1, "feed", ComponentState.RUNNING);
+
+        promote(n2);
+
+        awaitConcern(n2, "component-failed", "n1");
+        await().until(() -> LOG.indexOf("stop feed n1") < LOG.lastIndexOf("stop feed n1"));
+        assertThat(LOG).doesNotContain("start feed n2");
+        FAILING.clear();
+        awaitLog("start feed n2");
+        assertThat(feed(n1).running).isFalse();
+    }
+
+    @Proof
+    @Test
+    void aStartThatHangsIsInterruptedAndMovesItsMastershipOn(HaTestCluster cluster) {
+        BLOCKING.add("start feed n1");
+        HaTestNode n1 = cluster.add("n1", "ha.master-only.start-timeout=1s");
+        awaitLog("tick n1");
+        awaitConcern(n1, "component-failed", "n1");
+
+        cluster.add("n2");
+
+        awaitLog("start feed n2");
+        assertThat(LOG).containsSubsequence("interrupted start feed n1", "stop feed n1", "start feed n1");
+        assertThat(status(n1, "feed").problem()).contains("has not returned within 1s");
     }
 
     @Proof

@@ -56,6 +56,7 @@ class HaComponentConfiguration {
                         cluster,
                         SingletonSupplier.of(() -> context.getBean(StoreGroups.class)),
                         ShutdownDeadline.drainTimeout(context.getEnvironment()),
+                        properties.masterOnly().startTimeout(),
                         System::nanoTime));
     }
 

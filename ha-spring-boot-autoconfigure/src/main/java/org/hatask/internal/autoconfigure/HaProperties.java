@@ -53,6 +53,7 @@ import org.springframework.util.unit.DataSize;
  * @param fence database check that rejects writes of former masters
  * @param taskStore store for durable tasks
  * @param durable execution of durable tasks
+ * @param masterOnly beans that run only on the master
  * @param metrics collection of metrics
  * @param console web page for operators
  * @param groups additional masterships, by group name
@@ -78,6 +79,7 @@ public record HaProperties(
         @DefaultValue FenceProperties fence,
         @DefaultValue TaskStoreProperties taskStore,
         @DefaultValue DurableProperties durable,
+        @DefaultValue MasterOnlyProperties masterOnly,
         @DefaultValue MetricsProperties metrics,
         @DefaultValue ConsoleProperties console,
         @DefaultValue Map<String, GroupProperties> groups,
@@ -585,6 +587,22 @@ public record HaProperties(
             return threads != null
                     ? threads
                     : Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
+        }
+    }
+
+    /**
+     * Properties of the beans that are marked with MasterOnly.
+     *
+     * @param startTimeout how long the start() of a bean may take. The call is then interrupted and counts as a failed start
+     */
+    public record MasterOnlyProperties(@DefaultValue("2m") Duration startTimeout) {
+
+        public MasterOnlyProperties {
+            require(
+                    startTimeout.toSeconds() >= 1 && startTimeout.toHours() < 24,
+                    "ha.master-only.start-timeout",
+                    startTimeout,
+                    "at least 1s and less than a day");
         }
     }
 

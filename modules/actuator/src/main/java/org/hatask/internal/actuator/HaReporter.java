@@ -161,7 +161,10 @@ public final class HaReporter {
 
     /** Evaluates the cluster status. Polls the other nodes if there are components, whose state only their node has. */
     HaReport.ClusterStatus statusWithComponents() {
-        return components.statuses().isEmpty() ? status() : report().status();
+        boolean none = components.statuses().isEmpty()
+                && cluster.view().members().stream()
+                        .allMatch(node -> node.components().groups().isEmpty());
+        return none ? status() : report().status();
     }
 
     /** Evaluates the cluster status without polling other nodes. */

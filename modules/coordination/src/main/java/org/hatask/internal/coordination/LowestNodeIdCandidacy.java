@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -157,7 +158,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /**
      * Returns whether this node must delay the creation of its candidate record. An appointed node never waits. Any other node waits
      * during its backoff, unless there is no other candidate. A node that has just started also waits while there is a master, because its
-     * startup may still fail.
+     * startup may still fail. So does a node on which a {@code @MasterOnly} bean keeps failing, because that node is no better master.
      */
     private boolean shouldWait() {
         OperatorCommands.Appointment appointment = state.view().commands().appointment();
@@ -165,8 +166,10 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
                 appointment != null && appointment.appoints(state.view().self());
         boolean backingOff =
                 !backoff.isOver(store.loop().nanoTime()) && (candidateNames == null || lowestCandidateId() != null);
+        boolean leavesMasterAlone =
+                lease.isNewNode() || state.view().self().components().hasFailed(Partition.CLUSTER.group());
         // This node has no record yet, so any candidate that was found above is another node.
-        return !appointed && (backingOff || lease.isNewNode() && state.view().master() != null);
+        return !appointed && (backingOff || leavesMasterAlone && state.view().master() != null);
     }
 
     /** Creates the record as soon as this node could lead at once. */

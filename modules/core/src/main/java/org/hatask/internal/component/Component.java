@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.hatask.internal.component.ComponentStatus.ComponentState;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,9 @@ final class Component {
     /** The time that a component gets to stop after its invocations were interrupted. */
     private static final Duration INTERRUPT_WAIT = Duration.ofSeconds(2);
 
+    /** The pause before a stop method that has thrown is called again. */
+    private static final Duration STOP_RETRY = Duration.ofSeconds(1);
+
     final ComponentDefinition definition;
 
     /** Completes after the first attempt to start the component. */
@@ -56,13 +60,22 @@ final class Component {
 
     private boolean wasRunning;
     private int runs;
+
+    /** Whether the bean's stop method has returned normally in the current run. */
+    private boolean stopReturned;
+
+    /** When the next attempt to start or to stop the bean is due. */
     private long retryAtNanos;
+
     private volatile int failures;
     private volatile ComponentStatus status;
     private volatile long sinceNanos;
 
     /** Since when a stop waits for the owner's current call of the bean, or null. The wait for the tasks of a hand-over does not count. */
     private volatile @Nullable Long stoppingSinceNanos;
+
+    /** When {@link #tryStop} was first called for the current run, or null. */
+    private volatile @Nullable Long firstStopNanos;
 
     Component(ComponentDefinition definition, ComponentHost host) {
         this.definition = definition;
@@ -78,7 +91,8 @@ final class Component {
             return current.with(
                     ComponentState.STUCK,
                     "The bean has not stopped within " + Durations.format(host.timeout())
-                            + ". A hand-over waits for the bean. To force the hand-over, terminate this process");
+                            + ". A hand-over waits for the bean. To force the hand-over, terminate this process"
+                            + (current.problem() == null ? "" : ". Last failure: " + current.problem()));
         }
         return current.state() == ComponentState.STARTING && hasPassed(sinceNanos, host.timeout())
                 ? current.with(current.state(), "The bean has not started within " + Durations.format(host.timeout()))
@@ -88,15 +102,17 @@ final class Component {
     /** Returns whether a lifecycle method or an invocation has delayed a stop for too long. */
     boolean isStuck() {
         Duration limit = host.timeout().plus(INTERRUPT_WAIT);
-        Long since = stoppingSinceNanos;
         ComponentRun current = run.get();
         boolean awaitsInvocation = status.state() == ComponentState.STOPPING && current != null && current.isBusy();
-        return since != null && hasPassed(since, limit) || awaitsInvocation && hasPassed(sinceNanos, limit);
+        return Stream.of(stoppingSinceNanos, firstStopNanos).anyMatch(since -> since != null && hasPassed(since, limit))
+                || awaitsInvocation && hasPassed(sinceNanos, limit);
     }
 
-    /** Starts or clears the timer after which the component is stuck. */
+    /** Starts or clears the timer after which the component is stuck. A running timer continues. */
     void setStopping(boolean stopping) {
-        stoppingSinceNanos = stopping ? host.nanoTime().getAsLong() : null;
+        if (!stopping || stoppingSinceNanos == null) {
+            stoppingSinceNanos = stopping ? host.nanoTime().getAsLong() : null;
+        }
     }
 
     boolean hasFailedRepeatedly() {
@@ -216,24 +232,32 @@ final class Component {
 
     /** Stops the component after a failure, and plans the next start. */
     void fail(Throwable error, CompletableFuture<?> lost) {
-        long epoch = status.epoch();
         String problem = MasterComponents.describe(error);
-        Duration backoff = Durations.min(FIRST_BACKOFF.multipliedBy(1L << Math.min(failures, 10)), MAX_BACKOFF);
         log.warn(
                 "The @MasterOnly bean '{}' has failed in epoch {}: {}. The bean starts again in {}. After {} failures in a"
                         + " row, another node takes over if possible",
                 definition.name(),
-                epoch,
+                status.epoch(),
                 problem,
-                Durations.format(backoff),
+                Durations.format(backoff()),
                 MAX_FAILURES,
                 error);
         status = status.with(status.state(), problem);
         quiesce(host.timeout().dividedBy(2), lost);
-        stop();
-        failures = failures + 1;
-        retryAtNanos = host.nanoTime().getAsLong() + backoff.toNanos();
-        enter(ComponentState.FAILED, epoch, problem);
+        finishFailure();
+    }
+
+    /** Plans the next start if the component has failed and has now stopped. */
+    void finishFailure() {
+        if (status.state() == ComponentState.STOPPING && tryStop()) {
+            retryAtNanos = host.nanoTime().getAsLong() + backoff().toNanos();
+            failures = failures + 1;
+            enter(ComponentState.FAILED, status.epoch(), status.problem());
+        }
+    }
+
+    private Duration backoff() {
+        return Durations.min(FIRST_BACKOFF.multipliedBy(1L << Math.min(failures, 10)), MAX_BACKOFF);
     }
 
     /**
@@ -263,13 +287,27 @@ final class Component {
         setStopping(false);
     }
 
-    /** Stops the bean's lifecycle, after {@link #quiesce}. Blocks until no code of the run is known to be running. */
-    void stop() {
+    /**
+     * Stops the bean's lifecycle, after {@link #quiesce}. Blocks while the stop method or an invocation is running.
+     *
+     * @return false if the bean is still running. The caller must then call this method again later
+     */
+    boolean tryStop() {
         ComponentRun current = run.get();
         if (current != null) {
-            setStopping(true);
-            if (bean instanceof Lifecycle lifecycle) {
-                guarded(current, () -> stop(lifecycle));
+            boolean first = firstStopNanos == null;
+            if (first) {
+                firstStopNanos = host.nanoTime().getAsLong();
+                // A bean that has stopped by itself may still hold threads or connections.
+                stopReturned = started == null && !isRunning(current, true);
+            }
+            if (!stopReturned
+                    && bean instanceof Lifecycle lifecycle
+                    && (first || hasPassed(retryAtNanos, Duration.ZERO))) {
+                callStop(current, lifecycle, first);
+            }
+            if (isRunning(current, started != null && !stopReturned)) {
+                return false;
             }
             current.close().join();
             current.end();
@@ -278,15 +316,41 @@ final class Component {
         }
         bean = null;
         started = null;
-        setStopping(false);
+        firstStopNanos = null;
+        return true;
     }
 
-    private void stop(Lifecycle lifecycle) {
-        // A bean that has stopped by itself may still hold threads or connections.
-        if (started == null && !lifecycle.isRunning()) {
-            return;
+    /** @param assumed the result if the bean's method throws */
+    private boolean isRunning(ComponentRun current, boolean assumed) {
+        try {
+            return bean instanceof Lifecycle lifecycle && Boolean.TRUE.equals(current.call(lifecycle::isRunning));
+        } catch (RuntimeException | Error e) {
+            log.debug("isRunning() of the @MasterOnly bean '{}' has failed", definition.name(), e);
+            return assumed;
         }
-        if (lifecycle instanceof SmartLifecycle smart && smart.isRunning()) {
+    }
+
+    private void callStop(ComponentRun current, Lifecycle lifecycle, boolean first) {
+        try {
+            current.run(() -> stop(lifecycle, isRunning(current, false)));
+            stopReturned = true;
+        } catch (RuntimeException | Error e) {
+            retryAtNanos = host.nanoTime().getAsLong() + STOP_RETRY.toNanos();
+            if (first) {
+                log.warn(
+                        "Failed to stop the @MasterOnly bean '{}'. While isRunning() is true, stop() is called again, and a"
+                                + " hand-over or restart waits. Fix the stop method",
+                        definition.name(),
+                        e);
+            }
+            if (status.problem() == null) {
+                status = status.with(status.state(), "stop() has thrown " + MasterComponents.describe(e));
+            }
+        }
+    }
+
+    private static void stop(Lifecycle lifecycle, boolean running) {
+        if (lifecycle instanceof SmartLifecycle smart && running) {
             CompletableFuture<Void> stopped = new CompletableFuture<>();
             smart.stop(() -> stopped.complete(null));
             stopped.join();
@@ -295,7 +359,7 @@ final class Component {
         }
     }
 
-    /** Enters the state STANDBY, after {@link #stop}. */
+    /** Enters the state STANDBY, after {@link #tryStop}. */
     void standBy() {
         if (!hasFailedRepeatedly()) {
             forgetFailures();
@@ -308,7 +372,7 @@ final class Component {
             current.run(step);
         } catch (RuntimeException | Error e) {
             log.warn(
-                    "Failed to stop the @MasterOnly bean '{}'; the bean counts as stopped, but may still be working. Fix its stop method",
+                    "Failed to stop a schedule or a message listener of the @MasterOnly bean '{}', which may still be working",
                     definition.name(),
                     e);
         }

@@ -14,7 +14,8 @@ import org.springframework.context.ConfigurableApplicationContext;
  *
  * @param instances returns the instance of a bean by name, or null for a lazy bean of cold standby that does not exist yet
  * @param mastership resolved lazily, because the election notifies the components
- * @param timeout how long a component may take to start or to stop
+ * @param timeout how long a component may take to stop, or to start before the status reports the component
+ * @param startTimeout after this time, a start or a check is interrupted and counts as a failure
  */
 public record ComponentHost(
         ConfigurableApplicationContext context,
@@ -23,4 +24,5 @@ public record ComponentHost(
         ClusterState cluster,
         Supplier<Mastership> mastership,
         Duration timeout,
+        Duration startTimeout,
         LongSupplier nanoTime) {}

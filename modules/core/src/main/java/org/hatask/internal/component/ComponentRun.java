@@ -89,7 +89,9 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
         }
     }
 
-    private @Nullable Object call(Callable<@Nullable Object> work) {
+    /** Calls a method of the bean with this context. */
+    @Nullable
+    Object call(Callable<@Nullable Object> work) {
         try {
             return TaskContext.callWith(this, work);
         } catch (Exception e) {

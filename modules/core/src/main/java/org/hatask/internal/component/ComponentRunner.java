@@ -11,11 +11,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.hatask.HaException;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the components of one mastership for one period as master, on a thread of its own, so that a slow component
@@ -31,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Other threads request these steps through futures. The monitor guards {@link #currentStep}.
  */
 final class ComponentRunner {
+
+    private static final Logger log = LoggerFactory.getLogger(ComponentRunner.class);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
@@ -55,8 +63,15 @@ final class ComponentRunner {
     private final Set<Component> startOrder = new LinkedHashSet<>();
     private @Nullable RunningStep currentStep;
 
-    /** A start or a check of a component, which a stop interrupts. */
-    private record RunningStep(Component component, Thread thread) {}
+    /** A start or a check of a component, which a stop or the start timeout interrupts. */
+    private record RunningStep(Component component, Thread thread) {
+
+        void interrupt() {
+            // A step that ignores the interrupt also keeps the other components from starting and stopping.
+            component.setStopping(true);
+            thread.interrupt();
+        }
+    }
 
     /** @param taskBeans the names of the beans with {@code MASTER} tasks of this mastership */
     ComponentRunner(List<Component> components, Set<String> taskBeans, long epoch, ComponentHost host) {
@@ -81,8 +96,9 @@ final class ComponentRunner {
                         while (!stopRequested.isDone()) {
                             startDue(false);
                             components.forEach(component -> component.attempted.complete(null));
-                            LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+                            pause();
                             startOrder.forEach(component -> attempt(component, component::check, false));
+                            startOrder.forEach(Component::finishFailure);
                         }
                     } finally {
                         stopAll();
@@ -138,19 +154,28 @@ final class ComponentRunner {
         return found;
     }
 
-    /** Runs a step that a stop interrupts, and returns whether the step has succeeded. */
+    /** Runs a step that a stop or the start timeout interrupts, and returns whether the step has succeeded. */
     private boolean attempt(Component component, Runnable step, boolean strict) {
+        RunningStep running = new RunningStep(component, Thread.currentThread());
         synchronized (this) {
             if (stopRequested.isDone()) {
                 return false;
             }
-            currentStep = new RunningStep(component, Thread.currentThread());
+            currentStep = running;
+        }
+        CompletableFuture<Boolean> overdue = new CompletableFuture<>();
+        CompletableFuture<Throwable> timeout = overdue.thenApply(late -> late ? interruptOverdue(running) : null);
+        if (!strict) { // The promotion of a cold standby may take as long as the startup of an application.
+            overdue.completeOnTimeout(true, host.startTimeout().toNanos(), TimeUnit.NANOSECONDS);
         }
         Throwable failure = null;
         try {
             step.run();
         } catch (Throwable e) { // An Error too, such as a missing class.
             failure = e;
+        }
+        if (!overdue.complete(false)) {
+            failure = timeout.join();
         }
         synchronized (this) {
             currentStep = null;
@@ -169,6 +194,37 @@ final class ComponentRunner {
         return failure == null;
     }
 
+    /** Interrupts a step, and returns a failure with the stack trace of the blocked call. The step waits for the result. */
+    private synchronized Throwable interruptOverdue(RunningStep step) {
+        Throwable failure = new TimeoutException("start() or isRunning() has not returned within "
+                + Durations.format(host.startTimeout()) + " (ha.master-only.start-timeout)");
+        failure.setStackTrace(step.thread().getStackTrace());
+        log.warn(
+                "Interrupting the @MasterOnly bean '{}': {}",
+                step.component().definition.name(),
+                failure.getMessage());
+        step.interrupt();
+        return failure;
+    }
+
+    private static void pause() {
+        Thread.interrupted(); // A bean may have left the flag set, which would end every pause at once.
+        LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+    }
+
+    /** Stops the components in order. A component that keeps running does not keep the later ones from stopping. */
+    private static void stopEach(List<Component> stopOrder, BooleanSupplier keepWaiting) {
+        List<Component> remaining = stopOrder;
+        while (true) {
+            remaining =
+                    remaining.stream().filter(component -> !component.tryStop()).toList();
+            if (remaining.isEmpty() || !keepWaiting.getAsBoolean()) {
+                return;
+            }
+            pause();
+        }
+    }
+
     private void stopAll() {
         List<Component> stopOrder = new ArrayList<>(startOrder);
         Collections.reverse(stopOrder);
@@ -180,12 +236,13 @@ final class ComponentRunner {
         });
         stopOrder.forEach(component ->
                 component.quiesce(Duration.ofNanos(deadline - host.nanoTime().getAsLong()), lost));
-        stopOrder.stream()
+        List<Component> withoutTasks = stopOrder.stream()
                 .filter(component -> Collections.disjoint(dependents.getOrDefault(component, Set.of()), taskBeans))
-                .forEach(Component::stop);
+                .toList();
+        stopEach(withoutTasks, () -> !drained.isDone());
         readyForDrain.complete(null);
         drained.join();
-        stopOrder.forEach(Component::stop);
+        stopEach(stopOrder, () -> true);
         components.forEach(Component::standBy);
         stopped.complete(null);
     }
@@ -198,9 +255,7 @@ final class ComponentRunner {
      */
     synchronized CompletableFuture<Void> stopBeforeDrain(long deadlineNanos) {
         if (stopRequested.complete(deadlineNanos) && currentStep != null) {
-            // A step that ignores the interrupt also keeps the other components from stopping.
-            currentStep.component().setStopping(true);
-            currentStep.thread().interrupt();
+            currentStep.interrupt();
         }
         return readyForDrain;
     }

@@ -129,6 +129,7 @@ class ColdStandbyTest {
                             new ClusterState(self, Runnable::run),
                             () -> inEveryEpoch,
                             Duration.ofSeconds(10),
+                            Duration.ofMinutes(2),
                             System::nanoTime));
         }
 

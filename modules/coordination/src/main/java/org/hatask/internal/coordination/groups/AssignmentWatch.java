@@ -124,7 +124,8 @@ final class AssignmentWatch {
                     GroupRecordCodec.readGroups(entry.value()),
                     assignment.drained().keySet().stream()
                             .filter(group -> assignment.isDrained(group, leader.nodeId()))
-                            .collect(Collectors.toSet()));
+                            .collect(Collectors.toSet()),
+                    node == null ? Set.of() : node.components().failedGroups());
             candidates.add(
                     node == null
                             ? candidate

@@ -16,6 +16,7 @@ import org.hatask.internal.cluster.Assignment.Leader;
  * @param groups the groups that the node declares, with their partition counts
  * @param drainedGroups the groups for which an operator has drained the node, for which the node lacks a label, or that the node leaves
  *     to nodes with links
+ * @param failedGroups the groups with a {@code @MasterOnly} bean that has failed repeatedly on the node
  */
 record GroupCandidate(
         Leader leader,
@@ -24,12 +25,14 @@ record GroupCandidate(
         boolean leaving,
         boolean isClusterMaster,
         Map<String, Integer> groups,
-        Set<String> drainedGroups) {
+        Set<String> drainedGroups,
+        Set<String> failedGroups) {
 
     GroupCandidate drainedFor(Set<String> moreGroups) {
         Set<String> all = new HashSet<>(drainedGroups);
         all.addAll(moreGroups);
-        return new GroupCandidate(leader, weight, acceptsPartitions, leaving, isClusterMaster, groups, all);
+        return new GroupCandidate(
+                leader, weight, acceptsPartitions, leaving, isClusterMaster, groups, all, failedGroups);
     }
 
     boolean mayBecomeMaster(String group, int partitions) {

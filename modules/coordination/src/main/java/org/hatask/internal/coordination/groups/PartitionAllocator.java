@@ -271,7 +271,9 @@ final class PartitionAllocator {
                 // Compares load(from) / weight(from) with (load(to) + 1) / weight(to), without dividing.
                 boolean improvesBalance = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
                 for (String group : improvesBalance ? poolGroups : List.<String>of()) {
-                    if (to.mayBecomeMaster(group, size(group)) && moveOne(group, from.leader(), to.leader())) {
+                    if (to.mayBecomeMaster(group, size(group))
+                            && !to.failedGroups().contains(group)
+                            && moveOne(group, from.leader(), to.leader())) {
                         return true;
                     }
                 }

@@ -33,6 +33,7 @@ class PartitionAllocatorTest {
                 false,
                 false,
                 Map.of("accounts", partitions, "imports", 1, "reports", 1),
+                Set.of(),
                 Set.of());
     }
 
@@ -111,7 +112,8 @@ class PartitionAllocatorTest {
         now = new PartitionAllocator(now, List.of(candidates.get(0), successor), 0).next(NOON);
         assertThat(now.leaders()).contains(successor.leader());
 
-        candidates.add(new GroupCandidate(successor.leader(), 1, false, true, false, successor.groups(), Set.of()));
+        candidates.add(
+                new GroupCandidate(successor.leader(), 1, false, true, false, successor.groups(), Set.of(), Set.of()));
 
         assertThat(new PartitionAllocator(now, candidates, 0).next(NOON).leaders())
                 .doesNotContain(successor.leader());
