@@ -16,6 +16,8 @@ public interface TaskSubmission {
      * for {@code ha.durable.retention}; the {@code zookeeper} store deletes it earlier if very many tasks have finished. To repeat the
      * work, use another key or let an operator retry the task.
      *
+     * <p>A child of a {@linkplain HaTasks#batch batch} cannot have a key, and {@link #submit()} rejects it.
+     *
      * @param key 1 to 200 characters
      * @return this submission
      */

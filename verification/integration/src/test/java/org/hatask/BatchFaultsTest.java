@@ -40,9 +40,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
@@ -75,7 +76,6 @@ class BatchFaultsTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
-    @Import(BatchJobs.class)
     static class Application {
 
         @Bean
@@ -92,6 +92,15 @@ class BatchFaultsTest {
                             ? isShared
                             : invoke(own, node, isDead, method, arguments));
         }
+
+        @Bean
+        @ConditionalOnProperty(name = "version", havingValue = "current", matchIfMissing = true)
+        BatchJobs jobs(ObjectProvider<HaTasks> tasks) {
+            return new BatchJobs(tasks);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void unrelated() {}
 
         @EventListener
         void on(ScheduleMissedEvent event) {
@@ -271,6 +280,22 @@ class BatchFaultsTest {
                 String.valueOf(tasks.findBatch(broken).orElseThrow().problem()).contains("Chunk 0"));
         cluster.node("n1").bean(TaskManager.class).batches().cancel(broken);
         eventually(() -> tasks.findBatch(broken).orElseThrow().state() == BatchState.CANCELLED);
+    }
+
+    @Test
+    void aNodeWithoutTheTasksCompletesABatch(HaTestCluster cluster) {
+        HaTasks other = cluster.add("n2", "version=other").bean(HaTasks.class);
+        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        String id = tasks.batch("close", () -> tasks.prepare("part", 1, "")
+                .startAfter(Duration.ofDays(1))
+                .submit());
+        cluster.kill("n1");
+
+        eventually(() -> other.cancel(BatchIds.child(id, 0)));
+        eventually(() -> other.findBatch(id).orElseThrow().state() == BatchState.COMPLETING);
+        cluster.restart("n1");
+
+        eventually(() -> CLOSED.size() == 1);
     }
 
     private static void tamper(String batch, UnaryOperator<BatchChange> change) {

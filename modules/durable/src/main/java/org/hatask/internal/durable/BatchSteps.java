@@ -99,6 +99,9 @@ final class BatchSteps {
             applyMarker(record, now);
             return false;
         }
+        if (record.checkAt().equals(Recurrence.NEVER)) {
+            return false; // The record is corrupt and was reported.
+        }
         Batch batch = Batch.read(record).orElse(null);
         if (batch == null) {
             log.error(
