@@ -4,13 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,10 +33,10 @@ import org.springframework.stereotype.Component;
 @Timeout(120)
 class LimitsEndpointTest {
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final CountDownLatch EXPORTS_MAY_FINISH = new CountDownLatch(1);
     private static final Set<String> BROKEN_EVENTS = ConcurrentHashMap.newKeySet();
     private static TestNodes nodes;
+    private static EndpointClient endpoint;
 
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
@@ -78,6 +72,7 @@ class LimitsEndpointTest {
                         "ha.metrics.durable-refresh=1s",
                         "ha.task-store.type=memory")
                 .startAll("n1");
+        endpoint = new EndpointClient(nodes.port("n1"));
     }
 
     @AfterAll
@@ -93,7 +88,7 @@ class LimitsEndpointTest {
         awaitUsage(2, 4);
         assertThat(limit("erp").get("tasks").toString()).isEqualTo("[\"desk.export\"]");
         assertThat(limit("erp").get("overridden").asBoolean()).isFalse();
-        assertThat(get("/durable").has("oldestDue")).isFalse();
+        assertThat(endpoint.get("/durable").has("oldestDue")).isFalse();
         await().untilAsserted(() -> {
             Scrape scrape = scrape();
             assertThat(scrape.sum("ha_limit_running", "limit=erp")).isEqualTo(2);
@@ -104,8 +99,8 @@ class LimitsEndpointTest {
             assertThat(scrape.sum("ha_durable_oldest_due_seconds")).isZero();
         });
 
-        post("/limits", "{'action': 'change', 'name': 'erp', 'concurrency': 3}", 200);
-        post("/limits", "{'action': 'change', 'name': 'erp', 'rate': '50/1s'}", 200);
+        endpoint.post("/limits", "{'action': 'change', 'name': 'erp', 'concurrency': 3}", 200);
+        endpoint.post("/limits", "{'action': 'change', 'name': 'erp', 'rate': '50/1s'}", 200);
 
         awaitUsage(3, 3);
         assertThat(limit("erp").get("declared").toString()).isEqualTo("{\"concurrency\":2}");
@@ -122,7 +117,7 @@ class LimitsEndpointTest {
                     .isEqualTo(50);
         });
 
-        post("/limits", "{'action': 'restore', 'name': 'erp'}", 200);
+        endpoint.post("/limits", "{'action': 'restore', 'name': 'erp'}", 200);
 
         assertThat(limit("erp").get("effective")).isEqualTo(limit("erp").get("declared"));
         assertThat(limit("erp").get("overridden").asBoolean()).isFalse();
@@ -150,7 +145,7 @@ class LimitsEndpointTest {
             {'action': 'restore', 'name': 'shop'}                          | 404 | No running node declares
             """)
     void anInvalidCommandIsExplainedAndChangesNothing(String command, int status, String message) throws Exception {
-        assertThat(post("/limits", command, status)).contains(message);
+        assertThat(endpoint.post("/limits", command, status)).contains(message);
         assertThat(limit("shops").get("overridden").asBoolean()).isFalse();
     }
 
@@ -161,9 +156,9 @@ class LimitsEndpointTest {
         assertThat(limit("fax").has("declared")).isFalse();
         assertThat(limit("fax").at("/effective/concurrency").asInt()).isEqualTo(4);
 
-        post("/limits", "{'action': 'restore', 'name': 'fax'}", 200);
+        endpoint.post("/limits", "{'action': 'restore', 'name': 'fax'}", 200);
 
-        assertThat(get("/limits").findValuesAsText("name")).doesNotContain("fax");
+        assertThat(endpoint.get("/limits").findValuesAsText("name")).doesNotContain("fax");
     }
 
     @Test
@@ -189,21 +184,21 @@ class LimitsEndpointTest {
                 .singleElement()
                 .asString()
                 .contains("Key 'acc 1' of task desk.apply is halted, because task " + failed, "the ledger is closed"));
-        assertThat(get("/status").get("level").asText()).isEqualTo("DEGRADED");
-        assertThat(get("/status").at("/concerns/0/runbook").asText()).isEqualTo("key-halted");
+        assertThat(endpoint.get("/status").get("level").asText()).isEqualTo("DEGRADED");
+        assertThat(endpoint.get("/status").at("/concerns/0/runbook").asText()).isEqualTo("key-halted");
         assertThat(scrape().sum("ha_durable_halted")).isOne();
-        assertThat(get("/durable/" + failed).toString())
+        assertThat(endpoint.get("/durable/" + failed).toString())
                 .contains("\"taskKey\":\"acc 1\"", "\"priority\":7", "\"haltsKey\":true")
                 .doesNotContain("secret-event");
 
-        assertThat(post("/durable", "{'action': 'dismiss', 'id': '" + failed + "'}", 409))
+        assertThat(endpoint.post("/durable", "{'action': 'dismiss', 'id': '" + failed + "'}", 409))
                 .contains("halts its ordered key");
-        assertThat(post("/durable", "{'action': 'dismiss', 'task': 'desk.apply'}", 200))
+        assertThat(endpoint.post("/durable", "{'action': 'dismiss', 'task': 'desk.apply'}", 200))
                 .contains("Dismissed: 0", "retry or cancel");
         assertThat(state(next)).isEqualTo(TaskState.PENDING);
 
         BROKEN_EVENTS.clear();
-        post("/durable", "{'action': 'retry', 'id': '" + failed + "'}", 200);
+        endpoint.post("/durable", "{'action': 'retry', 'id': '" + failed + "'}", 200);
 
         await().until(() -> state(next) == TaskState.SUCCEEDED && concerns().isEmpty());
     }
@@ -219,11 +214,11 @@ class LimitsEndpointTest {
                 assertThat(concerns()).hasSize(4).contains("Task desk.apply has about 27 more halted keys"));
 
         assertThat(tasks().cancel(failed.get(0))).isTrue();
-        post("/durable", "{'action': 'cancel', 'id': '" + failed.get(1) + "'}", 200);
+        endpoint.post("/durable", "{'action': 'cancel', 'id': '" + failed.get(1) + "'}", 200);
         await().until(() -> next.stream().limit(2).allMatch(id -> state(id) == TaskState.SUCCEEDED));
         assertThat(state(next.get(2))).isEqualTo(TaskState.PENDING);
 
-        assertThat(post("/durable", "{'action': 'cancel', 'task': 'desk.apply', 'state': 'failed'}", 200))
+        assertThat(endpoint.post("/durable", "{'action': 'cancel', 'task': 'desk.apply', 'state': 'failed'}", 200))
                 .contains("stop: 28.");
 
         await().until(() -> next.stream().allMatch(id -> state(id) == TaskState.SUCCEEDED)
@@ -266,35 +261,13 @@ class LimitsEndpointTest {
     }
 
     private static List<String> concerns() throws Exception {
-        return get("/status").get("concerns").findValuesAsText("text");
+        return endpoint.get("/status").get("concerns").findValuesAsText("text");
     }
 
     private static JsonNode limit(String name) throws Exception {
-        return StreamSupport.stream(get("/limits").get("limits").spliterator(), false)
+        return StreamSupport.stream(endpoint.get("/limits").get("limits").spliterator(), false)
                 .filter(limit -> limit.get("name").asText().equals(name))
                 .findFirst()
                 .orElseThrow();
-    }
-
-    private static JsonNode get(String path) throws Exception {
-        return new ObjectMapper()
-                .readTree(HTTP.send(request(path).build(), BodyHandlers.ofString())
-                        .body());
-    }
-
-    /** Sends a command that is written with single quotes, and returns the message of the response. */
-    private static String post(String path, String command, int status) throws Exception {
-        HttpResponse<String> response = HTTP.send(
-                request(path)
-                        .POST(HttpRequest.BodyPublishers.ofString(command.replace('\'', '"')))
-                        .build(),
-                BodyHandlers.ofString());
-        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
-        return new ObjectMapper().readTree(response.body()).get("message").asText();
-    }
-
-    private static HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha" + path))
-                .header("Content-Type", "application/json");
     }
 }

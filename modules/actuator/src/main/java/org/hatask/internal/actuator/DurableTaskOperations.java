@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +45,7 @@ import org.springframework.scheduling.support.CronExpression;
 public final class DurableTaskOperations {
 
     private static final Logger log = LoggerFactory.getLogger(DurableTaskOperations.class);
-    private static final int DEFAULT_PAGE_SIZE = 50;
+    static final int DEFAULT_PAGE_SIZE = 50;
 
     private static final int MAX_TASKS_PER_COMMAND = 1000;
 
@@ -76,6 +75,10 @@ public final class DurableTaskOperations {
 
     LimitOperations limits() {
         return limits;
+    }
+
+    BatchOperations batches() {
+        return new BatchOperations(manager, this);
     }
 
     /**
@@ -181,9 +184,8 @@ public final class DurableTaskOperations {
         }
         TaskQuery query;
         try {
-            TaskQuery.Position position =
-                    after == null || after.isBlank() ? null : TaskQuery.Position.parse(after.strip());
-            query = new TaskQuery(task, states(state), position, limit == null ? DEFAULT_PAGE_SIZE : limit);
+            query = new TaskQuery(
+                    task, states(TaskState.class, state), position(after), limit == null ? DEFAULT_PAGE_SIZE : limit);
         } catch (IllegalArgumentException e) {
             return errorResponse(400, String.valueOf(e.getMessage()));
         }
@@ -201,21 +203,30 @@ public final class DurableTaskOperations {
                     taskCounts.unreadable(),
                     manager.supersededOutcomes(),
                     page.stream().map(this::toInfo).toList(),
-                    page.size() < query.atMost()
-                            ? null
-                            : TaskQuery.Position.of(page.get(page.size() - 1)).toString());
+                    next(query, page));
         });
     }
 
-    private static Set<TaskState> states(@Nullable String names) {
-        Set<TaskState> states = EnumSet.noneOf(TaskState.class);
+    static TaskQuery.@Nullable Position position(@Nullable String after) {
+        return after == null || after.isBlank() ? null : TaskQuery.Position.parse(after.strip());
+    }
+
+    /** Returns the value of {@code after} for the next page, or null on the last page. */
+    static @Nullable String next(TaskQuery query, List<TaskRecord> page) {
+        return page.size() < query.atMost()
+                ? null
+                : TaskQuery.Position.of(page.get(page.size() - 1)).toString();
+    }
+
+    static <S extends Enum<S>> Set<S> states(Class<S> type, @Nullable String names) {
+        Set<S> states = EnumSet.noneOf(type);
         if (names != null && !names.isBlank()) {
             for (String name : names.split(",")) {
-                states.add(Arrays.stream(TaskState.values())
+                states.add(EnumSet.allOf(type).stream()
                         .filter(state -> state.name().equalsIgnoreCase(name.strip()))
                         .findFirst()
                         .orElseThrow(() -> new IllegalArgumentException(
-                                "'state' must be one or more of " + Arrays.toString(TaskState.values()) + ".")));
+                                "'state' must be one or more of " + EnumSet.allOf(type) + ".")));
             }
         }
         return states;
@@ -403,7 +414,7 @@ public final class DurableTaskOperations {
         Set<TaskState> allowed = verb.equals("cancel") ? CANCELLABLE : RETRIABLE;
         Set<TaskState> states;
         try {
-            states = states(state);
+            states = states(TaskState.class, state);
         } catch (IllegalArgumentException e) {
             return errorResponse(400, String.valueOf(e.getMessage()));
         }
@@ -511,7 +522,7 @@ public final class DurableTaskOperations {
         return OneLine.of(input, MAX_LOGGED_LENGTH);
     }
 
-    private DurableTaskInfo toInfo(TaskRecord task) {
+    DurableTaskInfo toInfo(TaskRecord task) {
         String taskKey = task.flow().key();
         return new DurableTaskInfo(
                 task.id(),
@@ -548,7 +559,8 @@ public final class DurableTaskOperations {
      * Queues a read, so that only one request of this node reads the store at a time. Waiting requests with an equal
      * {@code requestKey} may share the result.
      */
-    private @Nullable Object read(Object requestKey, Supplier<? extends @Nullable Object> query) {
+    @Nullable
+    Object read(Object requestKey, Supplier<? extends @Nullable Object> query) {
         return mapStoreErrors(() -> manager.operatorReads()
                 .run(requestKey, () -> Optional.<Object>ofNullable(query.get()))
                 .orElse(null));

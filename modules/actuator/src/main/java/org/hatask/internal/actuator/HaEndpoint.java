@@ -47,11 +47,11 @@ public class HaEndpoint {
 
     /**
      * Returns one section, or null (404) if the section is unknown or absent. The sections {@code durable}, {@code
-     * schedules} and {@code limits} are not part of the full report, because they query the store. The optional parameters apply only to
+     * schedules}, {@code batches} and {@code limits} are not part of the full report, because they query the store. The optional parameters apply only to
      * these sections.
      *
      * @param task selects the durable tasks of this name
-     * @param state selects the durable tasks in these comma-separated states
+     * @param state selects the durable tasks or batches in these comma-separated states
      * @param after the value {@code next} of the previous page
      * @param limit the page size
      */
@@ -68,6 +68,9 @@ public class HaEndpoint {
         }
         if (section.equals("schedules")) {
             return durable.schedules(limit);
+        }
+        if (section.equals("batches")) {
+            return durable.batches().overview(state, after, limit);
         }
         if (section.equals("limits")) {
             return durable.limits().overview();
@@ -165,20 +168,24 @@ public class HaEndpoint {
     /**
      * Returns the details of one subject, or null (404) if the section or the subject is unknown. {@code
      * explain/{task}} explains how this node routes calls of the task. {@code durable/{id}} returns a durable task
-     * with its attempts. {@code groups/{name}} returns the master of each partition.
+     * with its attempts. {@code groups/{name}} returns the master of each partition. {@code batches/{id}} returns a batch
+     * with its failed tasks.
      *
-     * @param subject the name of the task or group, or the id of the durable task
+     * @param subject the name of the task or group, or the id of the durable task or batch
      * @param key the key to explain, if the routing depends on a key
+     * @param after the value {@code next} of the previous response for a batch
      */
     @ReadOperation
     public @Nullable Object detail(
             @Selector String section,
             @Selector String subject,
             // Spring Boot recognizes optional parameters by Spring's own annotation.
-            @org.springframework.lang.Nullable String key) {
+            @org.springframework.lang.Nullable String key,
+            @org.springframework.lang.Nullable String after) {
         return switch (section) {
             case "explain" -> reporter.explain(subject, key);
             case "durable" -> durable.detail(subject);
+            case "batches" -> durable.batches().detail(subject, after);
             case "groups" -> reporter.partitions(subject);
             default -> null;
         };
@@ -186,12 +193,12 @@ public class HaEndpoint {
 
     /**
      * Executes an operator command in the section {@code durable} ({@link DurableTaskOperations#command}), {@code
-     * schedules} ({@link DurableTaskOperations#scheduleCommand}) or {@code limits}.
+     * schedules} ({@link DurableTaskOperations#scheduleCommand}), {@code batches} or {@code limits}.
      *
      * @param action {@code cancel}, {@code retry} or {@code dismiss} for one task or all tasks of a name; {@code
      *     pause} or {@code resume} for a name or a schedule; {@code run}, {@code change} or {@code restore} for a
-     *     schedule; {@code change} or {@code restore} for a limit
-     * @param id the id of a durable task or of a schedule. The schedule that {@code @Scheduled} declares has no id
+     *     schedule; {@code change} or {@code restore} for a limit; {@code cancel} or {@code retry} for a batch
+     * @param id the id of a durable task, a batch or a schedule. The schedule that {@code @Scheduled} declares has no id
      * @param task the task name. Without an id, the command applies to all tasks of this name
      * @param state selects the tasks in these comma-separated states
      * @param cron the new expression for {@code change}, evaluated in {@code zone}
@@ -217,6 +224,7 @@ public class HaEndpoint {
         return switch (section) {
             case "durable" -> durable.command(nameOf(caller), action, id, task, state);
             case "schedules" -> durable.scheduleCommand(nameOf(caller), action, task, id, cron, zone, time);
+            case "batches" -> durable.batches().command(nameOf(caller), action, id);
             case "limits" -> durable.limits().command(nameOf(caller), action, name, concurrency, rate);
             default -> new WebEndpointResponse<>(404);
         };

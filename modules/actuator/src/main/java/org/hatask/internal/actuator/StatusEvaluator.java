@@ -302,6 +302,14 @@ final class StatusEvaluator {
                                 + OneLine.of(failed.error(), MAX_ERROR_LENGTH),
                         failed.since(),
                         "Fix the cause and run it again, or dismiss the failure"));
+        durable.stuckBatches()
+                .forEach(batch -> warn(
+                        Runbook.BATCH_STUCK,
+                        null,
+                        "Batch " + batch.id() + " cannot advance: "
+                                + OneLine.of(String.valueOf(batch.problem()), MAX_ERROR_LENGTH),
+                        null,
+                        "Fix the cause, or cancel the batch and submit its work again"));
         durable.paused()
                 .forEach((task, waiting) -> warn(
                         Runbook.DURABLE_TASKS_PAUSED,

@@ -7,14 +7,18 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import org.hatask.BatchStatus;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.HaltedKeys;
 import org.hatask.internal.durable.LimitStatus;
@@ -34,7 +38,10 @@ import org.springframework.context.event.EventListener;
  */
 public final class DurableMeters implements EngineLifecycle, AutoCloseable {
 
-    private record Figures(TaskCounts counts, Map<String, Long> due, List<LimitStatus> limits) {}
+    private record Figures(
+            TaskCounts counts, Map<String, Long> due, List<LimitStatus> limits, List<Instant> batchStarts) {}
+
+    private static final int MAX_BATCHES = 200;
 
     private final TaskManager manager;
     private final Supplier<MeterRegistry> registry;
@@ -64,7 +71,10 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     private Figures readFigures() {
         TaskCounts counts = manager.counts();
         Map<String, Long> due = manager.dueCounts();
-        return new Figures(counts, due, manager.limits().status(counts, due));
+        List<Instant> batchStarts = manager.batches().list(Batches.UNFINISHED, null, MAX_BATCHES).stream()
+                .map(BatchStatus::createdAt)
+                .toList();
+        return new Figures(counts, due, manager.limits().status(counts, due), batchStarts);
     }
 
     @Override
@@ -115,6 +125,12 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                             () -> refresher.counts().map(Figures::limits).orElse(List.of()))
                     .register();
         }
+        Gauge.builder("ha.durable.batches", () -> batchValue(List::size))
+                .description("Unfinished batches, at most " + MAX_BATCHES)
+                .register(meters);
+        TimeGauge.builder("ha.durable.oldest.batch", () -> batchValue(DurableMeters::oldestSeconds), TimeUnit.SECONDS)
+                .description("Age of the oldest of the counted batches; 0 if there is none")
+                .register(meters);
         Gauge.builder("ha.durable.halted", () -> manager.haltedKeys().stream()
                         .mapToInt(HaltedKeys::count)
                         .sum())
@@ -148,6 +164,20 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     /** Converts a duration to seconds, and null to 0. */
     static double seconds(@Nullable Duration duration) {
         return duration == null ? 0 : duration.toMillis() / 1e3;
+    }
+
+    private static double oldestSeconds(List<Instant> newestFirst) {
+        return newestFirst.isEmpty()
+                ? 0
+                : Math.max(0, seconds(Duration.between(newestFirst.get(newestFirst.size() - 1), Instant.now())));
+    }
+
+    private double batchValue(ToDoubleFunction<List<Instant>> value) {
+        return refresher
+                .counts()
+                .map(Figures::batchStarts)
+                .map(value::applyAsDouble)
+                .orElse(Double.NaN);
     }
 
     private double gaugeValue(Function<TaskCounts, ? extends Number> value) {

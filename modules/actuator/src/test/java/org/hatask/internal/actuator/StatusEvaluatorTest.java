@@ -43,7 +43,8 @@ class StatusEvaluatorTest {
     private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
-    private DurableStatus durable = new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), 0);
+    private DurableStatus durable =
+            new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0);
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -304,6 +305,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 0);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -322,6 +324,7 @@ class StatusEvaluatorTest {
                 null,
                 Map.of("desk.confirm", 300L),
                 List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of(),
@@ -398,8 +401,8 @@ class StatusEvaluatorTest {
         for (int time = 0; time < 2; time++) {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
-                durable =
-                        new DurableStatus(null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), 0);
+                durable = new DurableStatus(
+                        null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), List.of(), 0);
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

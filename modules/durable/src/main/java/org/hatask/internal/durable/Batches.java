@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
@@ -24,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects batches to the rest of the engine, and reads and changes them for operators. Thread-safe; all state is in the store. */
 public final class Batches {
+
+    /** The states of batches that have not finished. */
+    public static final Set<BatchState> UNFINISHED =
+            Stream.of(BatchState.values()).filter(state -> !state.isFinished()).collect(Collectors.toUnmodifiableSet());
 
     private final TaskStore store;
     private final TaskRegistry registry;

@@ -48,6 +48,7 @@ final class DurableRuntime {
     private final TaskSupervisor supervisor;
     private final PeriodicJob supervisionJob;
     private final LongRunDetector longRuns;
+    private final StuckBatchMonitor stuckBatches;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, TaskManager.DurableDependencies dependencies, WorkerSettings settings) {
@@ -107,6 +108,7 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, dependencies.mastership());
         declaredSchedules =
                 new DeclaredSchedules(store, registry, cluster, schedules, manager::change, dependencies.schedules());
+        stuckBatches = new StuckBatchMonitor(batches);
         longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
         parents = new WaitingParents(
                 store, dependencies, limits, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
@@ -121,6 +123,8 @@ final class DurableRuntime {
         ScheduledExecutorService polling = newScheduler(2);
         new PeriodicJob("poll awaited results", results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
         new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor).scheduleEvery(MONITOR_INTERVAL);
+        new PeriodicJob("find stuck batches", stuckBatches::refresh, polling, storeMonitor)
+                .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
         new PeriodicJob("read changed limits", limits::refresh, polling, storeMonitor)
@@ -179,6 +183,7 @@ final class DurableRuntime {
                 longRuns.longRuns(),
                 failures,
                 halted,
+                stuckBatches.stuck(),
                 backlog.withoutKey());
     }
 

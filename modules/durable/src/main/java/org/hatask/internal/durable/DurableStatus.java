@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.util.List;
 import java.util.Map;
+import org.hatask.BatchStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
  * @param halted the halted keys of ordered tasks, by task name
+ * @param stuckBatches some of the batches that have a {@linkplain BatchStatus#problem problem}
  * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
  */
 public record DurableStatus(
@@ -22,4 +24,5 @@ public record DurableStatus(
         List<LongRunDetector.LongRun> longRuns,
         List<TaskFailures> failures,
         List<HaltedKeys> halted,
+        List<BatchStatus> stuckBatches,
         long withoutKey) {}

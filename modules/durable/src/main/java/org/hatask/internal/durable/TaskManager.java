@@ -506,7 +506,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                 .orElse(
                         failed.isEmpty()
                                 ? null
-                                : new DurableStatus(null, Map.of(), List.of(), List.of(), failed, List.of(), 0));
+                                : new DurableStatus(
+                                        null, Map.of(), List.of(), List.of(), failed, List.of(), List.of(), 0));
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.hatask.BatchResult;
 import org.hatask.Delivery;
 import org.hatask.HaCluster;
 import org.hatask.HaSchedules;
@@ -156,6 +157,34 @@ class ConsoleTest {
             }
         }
     }
+
+    @Component("books")
+    static class Books {
+
+        @HaTask(delivery = Delivery.DURABLE, then = "books.close")
+        public void settle() {
+            HaTasks tasks = nodes.bean("batches", HaTasks.class);
+            IntStream.range(0, 20).forEach(shard -> tasks.submit("books.shard", shard));
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void shard(int shard) throws InterruptedException {
+            if (shard < 2 && TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("the shard is locked");
+            }
+            if (shard >= 17) {
+                RELEASED.await();
+            }
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void close(BatchResult batch) {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(Books.class)
+    static class Batched {}
 
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
@@ -540,9 +569,52 @@ class ConsoleTest {
     }
 
     @Test
+    void aBatchShowsItsProgressAndIsRetriedAndCancelledWithTheKeyboard() throws Exception {
+        HaTasks durable = nodes.start(Batched.class, "batches", "ha.cluster=batches", "ha.task-store.type=memory")
+                .getBean(HaTasks.class);
+        try {
+            String empty = durable.batch("books.close", () -> {});
+            durable.submit("books.settle");
+            open("batches");
+            browser.awaitText(
+                    "#batches-body",
+                    "books.settle → books.close",
+                    "17 of 20",
+                    "15 succeeded",
+                    "2 failed",
+                    " left",
+                    "SUCCEEDED");
+            browser.awaitTrue(
+                    "document.querySelector('[role=progressbar][aria-valuenow=\"17\"][aria-valuemax=\"20\"]')");
+            judge("batches");
+
+            browser.click("#batches-body [data-key=chip-unfinished]");
+            browser.awaitTrue("!document.getElementById('batches-body').innerText.includes('" + empty + "')");
+            browser.awaitText("#durable-body", "the shard is locked");
+            confirmWithKeyboard("#batches-body [data-action=retry]", "Retry the batch of books.settle?");
+            browser.awaitText("#batches-body", "17 succeeded");
+
+            confirmWithKeyboard("#batches-body [data-action=cancel]", "Cancel the batch of books.settle?");
+            browser.awaitText("#batches-body", "None.");
+            browser.click("#batches-body [data-key=chip-all]");
+            browser.awaitText("#batches-body", "CANCELLED", "20 of 20", "3 cancelled");
+            assertThat(browser.text("#batches-body")).doesNotContain("Cancel", "Retry");
+        } finally {
+            nodes.stop("batches");
+        }
+    }
+
+    private static void confirmWithKeyboard(String button, String question) {
+        browser.evaluate("document.querySelector(" + Browser.quoted(button) + ").focus()");
+        browser.press("Enter");
+        browser.awaitText("#confirm-title", question);
+        browser.press("Enter");
+    }
+
+    @Test
     void aSlowStoreGetsOneRequestAtATimeAndCappedCountsAreMarked() {
         open("n1");
-        browser.awaitTrue("document.querySelector('[data-filter]') !== null");
+        browser.awaitTrue("document.querySelector('#durable-body [data-filter]') !== null");
         browser.evaluate("""
                 (() => {
                   const original = window.fetch;

@@ -1,6 +1,7 @@
 package org.hatask.sample.cluster;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -24,7 +25,7 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
     /** Reads the tasks first. If all of them have finished, the tables that are read next contain all their confirmations. */
     static ConfirmationAudit of(Database database) {
         try (Connection connection = database.connect()) {
-            Map<String, Long> tasks = tasks(connection);
+            Map<String, Long> tasks = tasks(connection, "confirm");
             return new ConfirmationAudit(
                     references(connection, "trade"), references(connection, "confirmation"), tasks);
         } catch (SQLException e) {
@@ -62,13 +63,15 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
         return references;
     }
 
-    /** Counts tasks without schedules, which never finish. UNION counts a task once even while it moves to the history table. */
-    private static Map<String, Long> tasks(Connection connection) throws SQLException {
+    /** Counts the tasks of a name by state. UNION counts a task once even while it moves to the history table. */
+    static Map<String, Long> tasks(Connection connection, String name) throws SQLException {
         Map<String, Long> tasks = new TreeMap<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(
-                        "SELECT state, COUNT(*) FROM (SELECT id, state FROM ha_task"
-                                + " WHERE recurrence IS NULL UNION SELECT id, state FROM ha_task_history) all_tasks GROUP BY state")) {
+        try (PreparedStatement statement =
+                connection.prepareStatement("SELECT state, COUNT(*) FROM (SELECT id, state FROM ha_task WHERE task = ?"
+                        + " UNION SELECT id, state FROM ha_task_history WHERE task = ?) all_tasks GROUP BY state")) {
+            statement.setString(1, name);
+            statement.setString(2, name);
+            ResultSet row = statement.executeQuery();
             while (row.next()) {
                 tasks.put(row.getString(1), row.getLong(2));
             }

@@ -58,6 +58,18 @@ final class DeskClient {
         return send(request(node, "/report", timeout).GET().build());
     }
 
+    /** @throws IOException if there was no response; the revaluation may have started */
+    Response revalue(URI node) throws IOException {
+        return send(request(node, "/revaluations", timeout)
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build());
+    }
+
+    /** Returns the progress of a revaluation, or a missing node if there was no response. */
+    JsonNode revaluation(URI node, String id) {
+        return tryGet(node, "/revaluations/" + id).map(Response::body).orElse(JSON.missingNode());
+    }
+
     /**
      * Sends an operator command, such as {@code promote}.
      *

@@ -18,7 +18,7 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.Polling;
 
-/** Kills the master under load, restarts it, and checks that no call failed and no trade was lost. */
+/** Kills the master under load, restarts it, and checks that no call failed, no trade was lost and a batch has the right total. */
 final class Drill {
 
     private static final Duration BEFORE_KILL = Duration.ofSeconds(10);
@@ -91,10 +91,14 @@ final class Drill {
         Polling.pause(BEFORE_KILL);
 
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
+        BatchAudit batch = new BatchAudit(cluster.database(), client, victim.uri(), contracts);
+        timeline.add(victim.id() + " has submitted a batch that values " + contracts + " contracts");
+        batch.awaitProgress(TIMEOUT);
         long oldEpoch = watch.first().lastKey();
         Instant killed = Instant.now();
         victim.kill();
         timeline.add(killed, "kill -9 of " + victim.id() + ", master of epoch " + oldEpoch);
+        timeline.add("the batch has valued " + batch.recordKill() + " contracts so far");
 
         Polling.until(TIMEOUT, () -> watch.after(oldEpoch).isPresent());
         Polling.until(TIMEOUT, () -> new AccountReport(load.calls(), victim.id(), killed, Instant.MAX).isTakenOver());
@@ -125,6 +129,7 @@ final class Drill {
         Verdict verdict = verify(watch, load, audit, report, contracts, oldEpoch);
         accounts.verify(verdict);
         confirmations.verify(verdict);
+        batch.verify(victim.uri(), load.prices(), ALL_CONTRACTS_TIMEOUT, verdict);
         FeedAudit.of(cluster.database()).verify(watch.masters(), oldEpoch, verdict);
         out.println();
         out.println("Verdict");

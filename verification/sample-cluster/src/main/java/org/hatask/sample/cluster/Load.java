@@ -161,6 +161,11 @@ final class Load implements AutoCloseable {
         return valued.size();
     }
 
+    /** Returns the price of each contract that was priced. */
+    Collection<Double> prices() {
+        return valued.values();
+    }
+
     /** Returns the contracts for which two calls returned different prices. */
     Set<String> differing() {
         return differing;

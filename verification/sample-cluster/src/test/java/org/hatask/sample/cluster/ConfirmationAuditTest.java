@@ -57,8 +57,8 @@ public class ConfirmationAuditTest {
             statement.execute("CREATE TABLE confirmation (account VARCHAR, trade_number BIGINT, reference VARCHAR)");
             statement.execute("INSERT INTO trade VALUES ('A', 1, 'a')");
             statement.execute("CREATE ALIAS confirm FOR '" + getClass().getName() + ".confirm'");
-            statement.execute("CREATE VIEW ha_task AS SELECT 'id' AS id, confirm() AS state, NULL AS recurrence");
-            statement.execute("CREATE TABLE ha_task_history (id VARCHAR, state VARCHAR)");
+            statement.execute("CREATE VIEW ha_task AS SELECT 'id' AS id, confirm() AS state, 'confirm' AS task");
+            statement.execute("CREATE TABLE ha_task_history (id VARCHAR, state VARCHAR, task VARCHAR)");
 
             Verdict verdict = new Verdict();
             ConfirmationAudit.whenDone(database, Duration.ofSeconds(10)).verify(verdict);

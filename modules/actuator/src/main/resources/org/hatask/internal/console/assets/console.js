@@ -14,6 +14,7 @@ const STORE_POLL_INTERVAL = 3000;
 const STALE_AFTER = 3500;
 const PAGE = 20;
 const SCHEDULES = 50;
+const BATCHES = 10;
 
 const $ = id => document.getElementById(id);
 
@@ -23,7 +24,9 @@ let report = null;
 let receivedAt = null;
 let clockOffset = 0;
 let problem = null;
-const store = { overview: null, schedules: null, limits: null, problem: null, filter: views.OPEN_OR_FAILED, page: '', polledAt: 0, polling: false };
+const store = { overview: null, schedules: null, limits: null, batches: null, problem: null, polledAt: 0, polling: false };
+/** The selected states and page of each list. A change replaces the object. */
+let selected = { durable: { filter: views.OPEN_OR_FAILED, page: '' }, batches: { filter: '', page: '' } };
 
 /** Ends the pause between two polls. */
 let wake = () => {};
@@ -50,20 +53,21 @@ async function pollStore() {
   }
   store.polling = true;
   store.polledAt = Date.now();
-  const { filter, page } = store;
-  const query = new URLSearchParams({ limit: PAGE, ...(filter && { state: filter }), ...(page && { after: page }) });
+  const requested = selected;
+  const query = ({ filter, page }, limit) => new URLSearchParams({ limit, ...(filter && { state: filter }), ...(page && { after: page }) });
   let answer;
   try {
     // Send the requests sequentially, so that a page never has two open requests to the store.
-    const overview = await read(`/durable?${query}`);
+    const overview = await read(`/durable?${query(requested.durable, PAGE)}`);
     const schedules = await read(`/schedules?limit=${SCHEDULES}`);
     const limits = await read('/limits');
-    answer = { overview, schedules, limits, problem: null };
+    const batches = await read(`/batches?${query(requested.batches, BATCHES)}`);
+    answer = { overview, schedules, limits, batches, problem: null };
   } catch (error) {
     answer = { problem: error.message };
   }
   store.polling = false;
-  if (filter === store.filter && page === store.page) {
+  if (requested === selected) {
     Object.assign(store, answer);
     render();
   } else {
@@ -158,8 +162,11 @@ function renderStore(now) {
   $('durable-section').hidden = !store.overview && !store.problem;
   show($('durable-note'), store.problem ?? (store.overview ? views.durableNote(store.overview) : ''));
   if (store.overview) {
-    show($('durable-body'), views.durable({ ...store, commands, now }));
+    show($('durable-body'), views.durable({ ...store, ...selected.durable, commands, now }));
   }
+  // The section stays while a selection is empty, so that the user can change the selection.
+  $('batches-section').hidden &&= !store.batches?.batches.length;
+  show($('batches-body'), views.batches({ ...store.batches, ...selected.batches, commands, now }));
   $('limits-section').hidden = !store.limits?.limits.length;
   show($('limits-body'), views.limits({ ...store.limits, commands }));
   const planned = store.schedules?.schedules ?? [];
@@ -205,6 +212,11 @@ const MEANING_OF_SCHEDULE = {
   restore: () => 'The schedule uses the timing that the application declares.',
 };
 
+const MEANING_FOR_BATCH = {
+  cancel: then => `Waiting parts never start, and running parts are asked to stop. ${then} does not run, or is stopped. This cannot be undone.`,
+  retry: then => `The failed and parked parts run again. Afterwards ${then} runs, even if it has run before. If no part has failed, only ${then} runs again.`,
+};
+
 const INPUT_OF_LIMIT = {
   concurrency: 'Tasks at a time, at least 1',
   rate: 'Starts per period, such as 100/1m',
@@ -234,7 +246,13 @@ async function confirmed(action, subject, meaning, inputLabel, nodes = []) {
   return dialog.returnValue === 'yes' ? { text: reason.querySelector('input').value.trim() || null, node: node.querySelector('select').value } : null;
 }
 
-async function act({ action, node, task, schedule, name, group, limit, field }) {
+async function act({ action, node, task, schedule, name, group, limit, field, batch, then }) {
+  if (batch) {
+    if (await confirmed(action, name, () => MEANING_FOR_BATCH[action](then))) {
+      await submit(`${action} ${name}`, '/batches', { action, id: batch });
+    }
+    return;
+  }
   if (limit) {
     await actOnLimit(limit, action, field);
     return;
@@ -300,7 +318,8 @@ document.addEventListener('click', event => {
   if (action) {
     act({ ...event.target.closest('button').dataset });
   } else if (filter !== undefined || page !== undefined) {
-    Object.assign(store, { filter: filter ?? store.filter, page: page ?? '' });
+    const list = event.target.closest('[data-list]').dataset.list;
+    selected = { ...selected, [list]: { filter: filter ?? selected[list].filter, page: page ?? '' } };
     refreshStore();
   }
 });

@@ -312,7 +312,6 @@ function sparkline(points) {
 export const OPEN_OR_FAILED = 'PENDING,LEASED,RUNNING,RETRY_WAIT,FAILED,PARKED';
 
 export function durable({ overview, filter, page, commands, now }) {
-  const paged = page !== '';
   const states = Object.entries(overview.counts);
   const total = some => counted(Object.values(overview.byTask).flatMap(its => some.map(state => its[state] ?? 0)), overview.countCap);
   const chips = [
@@ -332,15 +331,12 @@ export function durable({ overview, filter, page, commands, now }) {
     commands && h('td', { class: 'actions', 'data-key': 'actions' }, taskActions(task))));
   return [
     byName(overview.byTask, overview.countCap),
-    h('div', { class: 'chips', role: 'group', 'aria-label': 'Show durable tasks by state' }, chips.map(([state, name, count]) =>
-      h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': state, 'aria-pressed': String(filter === state) }, name, h('b', null, count)))),
+    filters('Show durable tasks by state', chips, filter),
     overview.failures.map(({ task }) => h('p', { class: 'held' }, h('b', null, task), ' has failed runs ', commands && button('dismiss', 'Dismiss all', { name: task }))),
     overview.paused.map(name => h('p', { class: 'held' }, h('b', null, name), ' is paused ', commands && button('resume', 'Resume', { name }))),
     rows.length === 0 ? h('p', { class: 'empty' }, 'None.')
       : table('Durable tasks', ['Task', 'State', 'Submitted', 'Node', '#Attempts', 'Message', commands && 'Commands'], rows),
-    (overview.next || paged) && h('p', { class: 'pages' },
-      paged && h('button', { type: 'button', 'data-page': '' }, 'Newest'),
-      overview.next && h('button', { type: 'button', 'data-page': overview.next }, 'Older')),
+    pages(page, overview.next),
   ];
 }
 
@@ -380,6 +376,55 @@ function taskActions(task) {
     (!over || task.haltsKey) && button('cancel', 'Cancel', { task: task.id, name: task.task }),
     ['FAILED', 'PARKED'].includes(task.state) && button('retry', 'Retry', { task: task.id, name: task.task }),
     Boolean(task.failedAt) && !task.haltsKey && button('dismiss', 'Dismiss', { task: task.id, name: task.task }),
+  ];
+}
+
+// ---- Batches
+
+const BATCH_FILTERS = [['', 'all'], ['STAGING,RELEASING,RUNNING,COMPLETING,CANCELLING', 'unfinished'], ['FAILED', 'FAILED']];
+
+export function batches({ batches: all = [], next, filter, page, commands, now }) {
+  const rows = all.map(batch => h('tr', { 'data-key': batch.id },
+    h('th', { scope: 'row' }, batch.parent && `${batch.parent} `, `→ ${batch.then}`, h('small', { class: 'id' }, batch.id),
+      batch.outerBatch && h('small', { class: 'id' }, `in ${batch.outerBatch}`)),
+    cell('State', badge(batchTone(batch), batch.state), batch.round > 1 && h('small', null, `round ${batch.round}`)),
+    cell('Progress', progress(batch), batch.problem && h('small', { class: 'failed' }, batch.problem)),
+    cell('Started', moment(Date.parse(batch.createdAt), now)),
+    cell('Time', duration((batch.endedAt ? Date.parse(batch.endedAt) : now) - Date.parse(batch.createdAt)),
+      batch.remaining && h('small', null, `about ${duration(isoMillis(batch.remaining) ?? 0)} left`)),
+    commands && h('td', { class: 'actions', 'data-key': 'actions' }, batchActions(batch))));
+  return [
+    filters('Show batches by state', BATCH_FILTERS, filter),
+    rows.length === 0 ? h('p', { class: 'empty' }, 'None.')
+      : table('Batches', ['Batch', 'State', 'Progress', 'Started', '#Time', commands && 'Commands'], rows),
+    pages(page, next),
+  ];
+}
+
+function batchTone({ state, failed, endedAt }) {
+  return state === 'SUCCEEDED' && failed > 0 ? 'warn' : endedAt ? tone(state) : 'info';
+}
+
+function progress(batch) {
+  const outcomes = ['succeeded', 'failed', 'cancelled'].filter(outcome => batch[outcome] > 0);
+  let finished = 0;
+  const bars = outcomes.map(outcome => {
+    finished += batch[outcome];
+    return s('rect', { class: outcome, x: percent((finished - batch[outcome]) / batch.total), width: percent(batch[outcome] / batch.total), height: 12 });
+  });
+  return [
+    s('svg', { class: 'progress', width: '100%', height: 12, role: 'progressbar', 'aria-label': 'Finished parts', 'aria-valuemax': batch.total, 'aria-valuenow': finished }, bars),
+    h('small', null, h('b', { class: 'part' }, `${number(finished)} of ${number(batch.total)}`),
+      outcomes.map(outcome => [' ', h('span', { class: `part ${outcome}` }, `${number(batch[outcome])} ${outcome}`)])),
+  ];
+}
+
+function batchActions({ id, parent, then, state, failed }) {
+  const data = { batch: id, then, name: `the batch of ${parent ?? then}` };
+  const runs = ['RELEASING', 'RUNNING', 'COMPLETING'].includes(state);
+  return [
+    runs && button('cancel', 'Cancel', data),
+    (state === 'FAILED' || (failed > 0 && (runs || state === 'SUCCEEDED'))) && button('retry', 'Retry failed', data),
   ];
 }
 
@@ -468,6 +513,18 @@ function folded(caption, columns, rows, most, others) {
   ];
 }
 
+/** Renders a button for each choice of states, with an optional count. */
+function filters(label, choices, filter) {
+  return h('div', { class: 'chips', role: 'group', 'aria-label': label }, choices.map(([states, name, count]) =>
+    h('button', { type: 'button', 'data-key': `chip-${name}`, 'data-filter': states, 'aria-pressed': String(filter === states) }, name, count && h('b', null, count))));
+}
+
+function pages(page, next) {
+  return Boolean(page || next) && h('p', { class: 'pages' },
+    page !== '' && h('button', { type: 'button', 'data-page': '' }, 'Newest'),
+    next && h('button', { type: 'button', 'data-page': next }, 'Older'));
+}
+
 function table(caption, columns, rows) {
   return h('table', null,
     h('caption', null, caption),
@@ -479,8 +536,8 @@ function table(caption, columns, rows) {
 }
 
 /** On a phone, these columns get their own line. */
-const LONG = new Set(['Reason', 'Cause', 'Masters', 'Message', 'Submitted', 'Allows']);
-const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Gap before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took', 'Oldest']);
+const LONG = new Set(['Reason', 'Cause', 'Masters', 'Message', 'Submitted', 'Allows', 'Progress']);
+const FIGURES = new Set(['Executed', 'Runs', 'Waiting', 'Running', 'Succeeded', 'Parked', 'Cancelled', 'In flight', 'Load', 'Up for', 'Lasted', 'Gap before', 'For', 'Calls', 'Median', '99 %', 'Failed', 'Retries', 'Attempts', 'Took', 'Oldest', 'Time']);
 
 function cell(label, ...content) {
   return h('td', { 'data-label': label, class: FIGURES.has(label) ? 'figure' : LONG.has(label) ? 'long' : null }, h('div', null, content));
@@ -503,8 +560,8 @@ function meter(part, kind) {
 function button(action, text, data) {
   const about = data.node ?? data.name ?? `a node for ${data.group}`;
   return h('button', {
-    type: 'button', 'data-key': [action, data.node ?? data.task ?? data.name ?? data.group, data.schedule, data.field].filter(part => part !== undefined).join('-'), 'data-action': action, 'data-node': data.node,
+    type: 'button', 'data-key': [action, data.node ?? data.task ?? data.batch ?? data.name ?? data.group, data.schedule, data.field].filter(part => part !== undefined).join('-'), 'data-action': action, 'data-node': data.node,
     'data-task': data.task, 'data-schedule': data.schedule, 'data-name': data.name, 'data-group': data.group, 'data-limit': data.limit, 'data-field': data.field,
-    'aria-label': `${text} ${about}`,
+    'data-batch': data.batch, 'data-then': data.then, 'aria-label': `${text} ${about}`,
   }, text);
 }

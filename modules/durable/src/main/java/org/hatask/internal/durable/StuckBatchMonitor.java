@@ -1,0 +1,43 @@
+package org.hatask.internal.durable;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.hatask.BatchStatus;
+import org.hatask.spi.TaskQuery;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds some batches whose steps fail, for the status. Each refresh reads the next page of the unfinished batches, so that its cost
+ * does not depend on their number. One thread refreshes at a time; any thread may read the result.
+ */
+final class StuckBatchMonitor {
+
+    private static final int PAGE = 100;
+    private static final int MAX_REPORTED = 3;
+
+    private final Batches batches;
+    private TaskQuery.@Nullable Position position;
+    private volatile List<BatchStatus> stuck = List.of();
+
+    StuckBatchMonitor(Batches batches) {
+        this.batches = batches;
+    }
+
+    List<BatchStatus> stuck() {
+        return stuck;
+    }
+
+    void refresh() {
+        List<BatchStatus> page = batches.list(Batches.UNFINISHED, position, PAGE);
+        BatchStatus last = page.size() < PAGE ? null : page.get(PAGE - 1);
+        position = last == null ? null : new TaskQuery.Position(last.createdAt(), last.id());
+        stuck = Stream.concat(stuck.stream(), page.stream())
+                .filter(batch -> batch.problem() != null)
+                .map(BatchStatus::id)
+                .distinct()
+                .limit(MAX_REPORTED)
+                .flatMap(id -> batches.find(id).stream())
+                .filter(batch -> batch.problem() != null)
+                .toList();
+    }
+}

@@ -1,0 +1,59 @@
+package org.hatask.sample.pricing;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.BatchResult;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.HaTasks;
+import org.hatask.sample.DeskProperties;
+import org.hatask.sample.ThisNode;
+import org.springframework.stereotype.Service;
+
+/** Values all contracts as one batch on all nodes, and adds up the prices. */
+@Service
+public class Revaluations {
+
+    /**
+     * The result of a revaluation.
+     *
+     * @param contracts the number of contracts in the sum
+     * @param missing the number of contracts whose valuation has failed or was cancelled
+     */
+    public record Total(BigDecimal sum, long contracts, long missing) {}
+
+    private final Contracts contracts;
+    private final HaTasks tasks;
+    private final DeskProperties properties;
+    private final ThisNode node;
+
+    Revaluations(Contracts contracts, HaTasks tasks, DeskProperties properties, ThisNode node) {
+        this.contracts = contracts;
+        this.tasks = tasks;
+        this.properties = properties;
+        this.node = node;
+    }
+
+    /** Submits one task for each contract, and returns the id of the batch. */
+    public String start() {
+        return tasks.batch(
+                "revalue.total", () -> contracts.all().forEach(contract -> tasks.submit("revalue", contract)));
+    }
+
+    /** Values one contract. The low priority lets the confirmations of trades start first. */
+    @HaTask(name = "revalue", delivery = Delivery.DURABLE, priority = -1)
+    public CompletableFuture<Valuation> value(OptionContract contract) {
+        return CompletableFuture.completedFuture(Lattice.value(contract, properties.latticeSteps(), node.id()));
+    }
+
+    /** Adds up the prices when all valuations have finished. The stream reads the results page by page. */
+    @HaTask(name = "revalue.total", delivery = Delivery.DURABLE)
+    public CompletableFuture<Total> total(BatchResult batch) {
+        BigDecimal sum = batch.results(Valuation.class)
+                .map(valuation -> BigDecimal.valueOf(valuation.price()))
+                .reduce(BigDecimal.ZERO, BigDecimal::add);
+        return CompletableFuture.completedFuture(new Total(
+                sum.setScale(6, RoundingMode.HALF_EVEN), batch.succeeded(), batch.total() - batch.succeeded()));
+    }
+}

@@ -1,0 +1,206 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.TaskStore;
+import org.hatask.support.Proof;
+import org.hatask.support.metrics.Scrape;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.stereotype.Component;
+
+/** Tests how the endpoint and the metrics show batches, and the commands for batches. */
+@ExtendWith(OutputCaptureExtension.class)
+@Timeout(120)
+class BatchesEndpointTest {
+
+    private static final Set<String> BROKEN = ConcurrentHashMap.newKeySet();
+    private static final Set<String> CLOSED = ConcurrentHashMap.newKeySet();
+    private static TestNodes nodes;
+    private static EndpointClient endpoint;
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(Books.class)
+    static class Application {}
+
+    @Component("books")
+    static class Books {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void settle(String shard) throws InterruptedException {
+            if (shard.equals("endless")) {
+                new CountDownLatch(1).await();
+            }
+            if (BROKEN.contains(shard)) {
+                throw new IllegalStateException("the shard is locked");
+            }
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void close(BatchResult batch) {
+            CLOSED.add(batch.id() + " round " + batch.round() + " failed " + batch.failed());
+        }
+    }
+
+    @BeforeAll
+    static void start() throws Exception {
+        nodes = new TestNodes(
+                        Application.class,
+                        TestNodes.ALL_AUTO_CONFIGURATIONS,
+                        "management.endpoints.web.exposure.include=ha,prometheus",
+                        "management.endpoint.ha.access=unrestricted",
+                        "ha.metrics.durable-refresh=1s",
+                        "ha.task-store.type=memory")
+                .startAll("n1");
+        endpoint = new EndpointClient(nodes.port("n1"));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        nodes.close();
+    }
+
+    @Test
+    void anOperatorSeesTheProgressOfABatchAndCancelsIt(CapturedOutput output) throws Exception {
+        String id = submit("a", "b", "c", "endless");
+
+        await().until(() -> batch(id).get("succeeded").asInt() == 3);
+        JsonNode unfinished = endpoint.get("/batches?state=releasing,running").get("batches");
+        assertThat(unfinished.findValuesAsText("id")).containsExactly(id);
+        assertThat(unfinished.toString())
+                .contains("\"then\":\"books.close\"", "\"total\":4", "\"open\":1", "\"remaining\":\"PT");
+        await().until(() -> metric("ha_durable_batches") == 1 && metric("ha_durable_oldest_batch_seconds") > 0);
+        endpoint.post("/batches", command("retry", id), 409);
+
+        endpoint.post("/batches", command("cancel", id), 200);
+
+        awaitState(id, "CANCELLED");
+        assertThat(batch(id).get("cancelled").asInt()).isOne();
+        assertThat(CLOSED).noneMatch(closed -> closed.startsWith(id));
+        assertThat(output).contains("Batch " + id + ": cancel requested by anonymous");
+        endpoint.post("/batches", command("cancel", id), 409);
+        await().until(() -> metric("ha_durable_batches") == 0 && metric("ha_durable_oldest_batch_seconds") == 0);
+    }
+
+    @Test
+    void theFailedPartsOfOneBatchAreShownWithoutArgumentsAndRetried() throws Exception {
+        BROKEN.addAll(List.of("secret", "other"));
+        String other = submit("other");
+        String id = submit("a", "secret", "secret");
+        awaitState(other, "SUCCEEDED");
+        awaitState(id, "SUCCEEDED");
+
+        JsonNode failures = endpoint.get("/batches/" + id).get("failures");
+        assertThat(failures.findValuesAsText("id")).hasSize(2).allMatch(part -> part.startsWith(id));
+        assertThat(failures.toString()).contains("the shard is locked").doesNotContain("secret");
+
+        BROKEN.remove("secret");
+        endpoint.post("/batches", command("retry", id), 200);
+
+        await().until(() -> CLOSED.contains(id + " round 2 failed 0"));
+        awaitState(id, "SUCCEEDED");
+        assertThat(CLOSED).contains(id + " round 1 failed 2");
+        assertThat(endpoint.get("/batches/" + id).get("failures")).isEmpty();
+        assertThat(batch(other).get("failed").asInt()).isOne();
+    }
+
+    @Test
+    @Proof
+    void aBatchWhoseChildrenAreLostIsReportedUntilItIsCancelled() throws Exception {
+        HaTasks tasks = nodes.bean("n1", HaTasks.class);
+        TaskStore store = nodes.bean("n1", TaskStore.class);
+        String id = tasks.batch("books.close", () -> {
+            // The last submission stores the earlier ones as a chunk.
+            IntStream.range(0, 501).forEach(shard -> tasks.submit("books.settle", "a"));
+            await().until(() -> store.changeBatch(BatchChange.of(store.listBatches(Set.of(BatchState.STAGING), null, 1)
+                            .get(0))
+                    .withDeletedChunks(Set.of(0))));
+        });
+
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(endpoint.get("/status").toString())
+                        .contains("DEGRADED", "Batch " + id + " cannot advance: Chunk 0", "batch-stuck"));
+        assertThat(batch(id).get("problem").asText()).contains("Chunk 0");
+
+        endpoint.post("/batches", command("cancel", id), 200);
+
+        awaitState(id, "CANCELLED");
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> !endpoint.get("/status").toString().contains("batch-stuck"));
+    }
+
+    @Test
+    void batchesAreListedPageByPage() throws Exception {
+        List<String> ids = IntStream.range(0, 3).mapToObj(i -> submit()).toList();
+        ids.forEach(id -> awaitState(id, "SUCCEEDED"));
+
+        JsonNode first = endpoint.get("/batches?limit=2");
+        JsonNode rest = endpoint.get("/batches?after=" + first.get("next").asText());
+
+        assertThat(first.get("batches")).hasSize(2);
+        assertThat(rest.has("next")).isFalse();
+        List<String> listed = first.findValuesAsText("id");
+        listed.addAll(rest.findValuesAsText("id"));
+        assertThat(listed).containsAll(ids).doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"?state=parked, 400", "?limit=0, 400", "?limit=1001, 400", "?after=x, 400", "/x?after=x, 400", "/x, 404"
+    })
+    void anInvalidQueryIsRefused(String query, int status) throws Exception {
+        assertThat(endpoint.status("/batches" + query)).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            {'id': 'x'}                          | 400 | cancel, retry
+            {'action': 'pause', 'id': 'x'}       | 400 | cancel, retry
+            {'action': 'cancel', 'id': ' '}      | 400 | 'id' must be
+            {'action': 'retry'}                  | 400 | 'id' must be
+            {'action': 'cancel', 'id': 'a\\nb'}  | 404 | no batch
+            {'action': 'retry', 'id': 'x'}       | 404 | no batch
+            """)
+    void anInvalidCommandIsExplained(String command, int status, String message) throws Exception {
+        assertThat(endpoint.post("/batches", command, status)).contains(message);
+    }
+
+    private static String submit(String... shards) {
+        HaTasks tasks = nodes.bean("n1", HaTasks.class);
+        return tasks.batch("books.close", () -> List.of(shards).forEach(shard -> tasks.submit("books.settle", shard)));
+    }
+
+    private static String command(String action, String id) {
+        return "{'action': '" + action + "', 'id': '" + id + "'}";
+    }
+
+    private static JsonNode batch(String id) throws Exception {
+        return endpoint.get("/batches/" + id).get("batch");
+    }
+
+    private static void awaitState(String id, String state) {
+        await().untilAsserted(() -> assertThat(batch(id).get("state").asText()).isEqualTo(state));
+    }
+
+    private static double metric(String name) {
+        return Scrape.of(nodes.port("n1")).sum(name);
+    }
+}

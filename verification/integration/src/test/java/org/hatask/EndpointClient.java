@@ -1,0 +1,43 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+
+/** Sends HTTP requests to paths below {@code /actuator/ha} of the node with this port. */
+record EndpointClient(int port) {
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    JsonNode get(String path) throws Exception {
+        return new ObjectMapper()
+                .readTree(HTTP.send(request(path).build(), BodyHandlers.ofString())
+                        .body());
+    }
+
+    int status(String path) throws Exception {
+        return HTTP.send(request(path).build(), BodyHandlers.discarding()).statusCode();
+    }
+
+    /** Sends a command that is written with single quotes, and returns the message of the response. */
+    String post(String path, String command, int status) throws Exception {
+        HttpResponse<String> response = HTTP.send(
+                request(path)
+                        .POST(HttpRequest.BodyPublishers.ofString(command.replace('\'', '"')))
+                        .build(),
+                BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+        return new ObjectMapper().readTree(response.body()).get("message").asText();
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/actuator/ha" + path))
+                .header("Content-Type", "application/json");
+    }
+}
