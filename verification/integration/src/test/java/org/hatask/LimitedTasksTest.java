@@ -105,15 +105,19 @@ class LimitedTasksTest {
 
         awaitSuccess(submitted);
 
+        List<Instant> starts = startTimes(submitted);
+        for (int i = 1; i < starts.size(); i++) {
+            assertThat(starts.get(i)).isAfterOrEqualTo(starts.get(0).plusMillis(50L * (i - 1)));
+        }
+    }
+
+    List<Instant> startTimes(List<DurableTask> submitted) {
         TaskManager manager = cluster.node("n1").bean(TaskManager.class);
-        List<Instant> starts = submitted.stream()
+        return submitted.stream()
                 .map(task ->
                         manager.find(task.id()).orElseThrow().attempts().get(0).startedAt())
                 .sorted()
                 .toList();
-        for (int i = 1; i < starts.size(); i++) {
-            assertThat(starts.get(i)).isAfterOrEqualTo(starts.get(i - 1).plusMillis(50));
-        }
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.hatask.LimitedTasks.STARTS;
 import static org.hatask.LimitedTasks.gate;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -117,6 +118,22 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
         await().atMost(LONG).until(() -> other.overrides().isEmpty());
         gate("a").complete(null);
         awaitSuccess(submitted);
+    }
+
+    @Test
+    @Proof
+    void aBacklogStartsAtNearlyTheFullRate() {
+        List<DurableTask> submitted = tasks.submitAll(IntStream.range(0, 200)
+                .mapToObj(i -> tasks.prepare("flow.spaced", "a"))
+                .toList());
+        await().atMost(LONG).until(() -> STARTS.size() == submitted.size());
+        awaitSuccess(submitted);
+
+        List<Instant> starts = startTimes(submitted);
+        for (int i = 20; i < starts.size(); i++) {
+            assertThat(starts.get(i)).isAfterOrEqualTo(starts.get(i - 20).plusSeconds(1));
+        }
+        assertThat(Duration.between(starts.get(0), starts.get(199))).isLessThan(Duration.ofSeconds(12));
     }
 
     @Test

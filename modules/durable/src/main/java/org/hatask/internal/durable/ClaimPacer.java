@@ -5,9 +5,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
@@ -24,8 +24,8 @@ final class ClaimPacer {
     /** The minimum time between two wake-ups for rates. One claim takes several starts of a faster rate. */
     private static final long MIN_RATE_GAP = Duration.ofMillis(20).toNanos();
 
-    /** How many claims may find nothing at the time of a rate, because the lock was busy or the clocks differ. */
-    private static final int RATE_TRIES = 3;
+    /** How many claims may find nothing at the time of a rate, because they were early or the lock was busy. */
+    private static final int RATE_TRIES = 4;
 
     /** Runs actions after a delay. */
     interface Timer {
@@ -41,7 +41,9 @@ final class ClaimPacer {
 
     // All times are nanoseconds since startNanos.
     private final Map<String, Pause> pauses = new HashMap<>();
-    private final NavigableSet<Long> wakeUps = new TreeSet<>();
+
+    /** Whether each wake-up is for a rate. */
+    private final NavigableMap<Long, Boolean> wakeUps = new TreeMap<>();
 
     /** Whether a wake-up has come since the last round. That round ignores the pauses, so that one wake-up does not cause another. */
     private boolean woken;
@@ -67,7 +69,7 @@ final class ClaimPacer {
             }
         }
         woken = false;
-        if (!paused.isEmpty() && wakeUps.floor(firstEnd) == null) {
+        if (!paused.isEmpty() && wakeUps.floorKey(firstEnd) == null) {
             wakeAt(firstEnd, false);
         }
         return paused;
@@ -97,21 +99,25 @@ final class ClaimPacer {
         rateTriesLeft = 0;
         long now = now();
         long wanted = now + delay.toNanos();
-        Long near = wakeUps.floor(wanted + MIN_RATE_GAP);
+        Long near = wakeUps.floorKey(wanted + MIN_RATE_GAP);
         if (near == null || near < wanted) {
             wakeAt(Math.max(wanted, (near == null ? now : near) + MIN_RATE_GAP), true);
+        } else {
+            wakeAt(near, true);
         }
     }
 
     private void wakeAt(long time, boolean forRate) {
-        if (wakeUps.add(time)) {
-            timer.schedule(() -> wake(time, forRate), time - now());
+        boolean isNew = !wakeUps.containsKey(time);
+        wakeUps.merge(time, forRate, Boolean::logicalOr);
+        if (isNew) {
+            timer.schedule(() -> wake(time), time - now());
         }
     }
 
-    private void wake(long time, boolean forRate) {
+    private void wake(long time) {
         synchronized (this) {
-            wakeUps.remove(time);
+            boolean forRate = Boolean.TRUE.equals(wakeUps.remove(time));
             woken = true;
             rateTriesLeft = forRate ? RATE_TRIES : rateTriesLeft;
         }

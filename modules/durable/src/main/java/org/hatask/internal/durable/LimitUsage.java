@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -7,13 +8,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.LaneStorage.LastStart;
+import org.hatask.spi.Rate;
 import org.hatask.spi.TaskLimit;
 
 /** Computes how many starts the limits allow during one {@link ControlledClaim}. Times are in microseconds since 1970. */
 final class LimitUsage {
 
-    /** Claims cannot be as frequent as the starts of a fast rate, so one claim may take the starts of this time span. */
-    private static final long CATCH_UP = 50_000;
+    /** The usual delay of a claim, with a margin. See {@link #tolerance}. */
+    private static final long CLAIM_DELAY = 25_000;
 
     /** A last start that is further in the future is ignored: the clock was set back, or the value is corrupt. */
     private static final long MAX_CLOCK_STEP = 60_000_000;
@@ -99,7 +101,7 @@ final class LimitUsage {
         ratesOf(task).forEach(limit -> {
             long at = nextStart(limit, key);
             lastStarts.put(rateId(limit, key), at);
-            newStarts.put(rateId(limit, key), new LastStart(at, at + interval(limit)));
+            newStarts.put(rateId(limit, key), new LastStart(at, at + interval(limit) + tolerance(rate(limit))));
         });
     }
 
@@ -172,11 +174,37 @@ final class LimitUsage {
     private long nextStart(TaskLimit limit, String key) {
         long interval = interval(limit);
         long last = Objects.requireNonNull(lastStarts.get(rateId(limit, key)));
-        return Math.max(last + interval, now - Math.max(0, CATCH_UP - interval));
+        long tolerance = tolerance(rate(limit));
+        // A late start keeps its planned time, so that delays do not add up. After a longer gap, a new plan starts.
+        return now - (last + interval) <= tolerance ? last + interval : now - Math.max(0, tolerance - interval);
+    }
+
+    /**
+     * Returns how late a start may be without delaying the next starts. This costs as much time in each period, see {@link #interval}.
+     * With a count of 1, no start can make up for another.
+     */
+    private static long tolerance(Rate rate) {
+        long longest = rate.period().toSeconds() >= 1 ? 2 * CLAIM_DELAY : CLAIM_DELAY;
+        return Math.min(longest, (rate.count() - 1) * CLAIM_DELAY);
+    }
+
+    /** Returns the planned time between two starts. Includes the tolerance, so that late starts never exceed the count of any period. */
+    private static long interval(Rate rate) {
+        long period = (rate.period().toNanos() + 999) / 1000;
+        return (period + tolerance(rate) + rate.count() - 1) / rate.count();
     }
 
     private static long interval(TaskLimit limit) {
-        return Math.max(1, (Objects.requireNonNull(limit.rate()).interval().toNanos() + 999) / 1000);
+        return interval(rate(limit));
+    }
+
+    private static Rate rate(TaskLimit limit) {
+        return Objects.requireNonNull(limit.rate());
+    }
+
+    /** Returns the time from a start to the next claim. That claim is early, because the start was probably later than planned. */
+    static Duration untilNextClaim(Rate rate) {
+        return Duration.ofNanos(1000 * Math.max(0, interval(rate) - tolerance(rate) / 2));
     }
 
     private static String rateId(TaskLimit limit, String key) {

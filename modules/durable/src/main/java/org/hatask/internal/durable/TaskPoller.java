@@ -217,8 +217,9 @@ final class TaskPoller {
                         .map(record -> record.state() == TaskState.RUNNING ? TaskRuns.startedAt(record) : now)
                         .findFirst()
                         // The store's times are cut to whole milliseconds.
-                        .ifPresent(start -> pacer.expectStart(Duration.between(now, start.plus(rate.interval()))
-                                .plusMillis(1)));
+                        .ifPresent(start ->
+                                pacer.expectStart(Duration.between(now, start.plus(LimitUsage.untilNextClaim(rate)))
+                                        .plusMillis(1)));
             }
         }
     }

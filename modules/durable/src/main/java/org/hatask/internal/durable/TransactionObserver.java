@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -59,11 +60,11 @@ final class TransactionObserver implements TransactionExecutionListener {
         }
     }
 
-    /** Fails the commit after a failed submission. Spring calls this after all synchronizations, so failures in them are covered too. */
+    /** Spring calls this after all synchronizations, so their writes and their failed submissions are covered too. */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-        if (transaction.isNewTransaction()) {
-            TransactionScope.requireCommittable();
+        if (transaction.isNewTransaction() && transaction instanceof TransactionStatus status) {
+            TransactionScope.prepareCommit(status);
         }
     }
 

@@ -1,16 +1,21 @@
 package org.hatask.internal.durable;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.internal.durable.Transaction.Completion;
 import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -44,8 +49,14 @@ public final class TransactionScope implements TransactionSynchronization {
     /** The methods in which Spring only logs the exception of a callback. */
     private static final Set<String> SWALLOWING_METHODS = Set.of("triggerBeforeCompletion", "invokeAfterCompletion");
 
+    /** The scopes of the enclosing transactions of this thread, the innermost first. Not set if there are none. */
+    private static final ThreadLocal<Deque<TransactionScope>> SUSPENDED = new ThreadLocal<>();
+
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
     private final @Nullable Set<Object> resourceKeys;
+
+    /** The resources with these keys. An inner transaction may bind another resource with the same key. */
+    private final List<Object> resources;
 
     private final List<Consumer<Completion>> actions = new ArrayList<>();
 
@@ -59,6 +70,8 @@ public final class TransactionScope implements TransactionSynchronization {
     private final Map<List<String>, TaskRecord> tasksByIdempotencyKey = new HashMap<>();
 
     private final Map<Object, Object> valuesSinceSavepoint = new IdentityHashMap<>(2);
+
+    private final List<Consumer<TransactionStatus>> lastWrites = new ArrayList<>();
 
     private boolean committed;
 
@@ -74,8 +87,13 @@ public final class TransactionScope implements TransactionSynchronization {
     /** The first exception that an action has thrown. {@link FailureReport} throws it to the caller of the commit. */
     private @Nullable RuntimeException failureAfterCommit;
 
-    private TransactionScope(@Nullable Set<Object> resources) {
-        this.resourceKeys = resources;
+    private TransactionScope(@Nullable Set<Object> resourceKeys) {
+        this.resourceKeys = resourceKeys;
+        resources = resourceKeys == null
+                ? List.of()
+                : resourceKeys.stream()
+                        .map(TransactionSynchronizationManager::getResource)
+                        .toList();
     }
 
     /** Creates the scope of a transaction that has just started and has bound the resources with these keys. */
@@ -166,11 +184,29 @@ public final class TransactionScope implements TransactionSynchronization {
         }
     }
 
-    /** Throws the exception that was passed to {@link #preventCommit}, if there is one. */
-    static void requireCommittable() {
+    /**
+     * Runs the action when the transaction that has bound the resource commits, after all its synchronizations. An exception of the action
+     * rolls the transaction back.
+     *
+     * @param resource a value in {@link TransactionSynchronizationManager}, such as a connection holder
+     * @return false if the action will not run, because {@link TransactionObserver} does not observe that transaction
+     */
+    public static boolean runBeforeCommit(Object resource, Consumer<TransactionStatus> action) {
+        Optional<TransactionScope> owner = Stream.concat(
+                        Stream.ofNullable(current()),
+                        Stream.ofNullable(SUSPENDED.get()).flatMap(Deque::stream))
+                .filter(scope -> scope.resources.contains(resource))
+                .findFirst();
+        owner.ifPresent(scope -> scope.lastWrites.add(action));
+        return owner.isPresent();
+    }
+
+    /** Throws the exception that was passed to {@link #preventCommit}, or runs the actions of {@link #runBeforeCommit}. */
+    static void prepareCommit(TransactionStatus status) {
         TransactionScope scope = current();
         if (scope != null) {
             scope.beforeCommit(false);
+            List.copyOf(scope.lastWrites).forEach(action -> action.accept(status));
         }
     }
 
@@ -214,6 +250,22 @@ public final class TransactionScope implements TransactionSynchronization {
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void suspend() {
+        if (SUSPENDED.get() == null) {
+            SUSPENDED.set(new ArrayDeque<>());
+        }
+        SUSPENDED.get().push(this);
+    }
+
+    @Override
+    public void resume() {
+        Deque<TransactionScope> suspended = SUSPENDED.get();
+        if (suspended == null || suspended.remove(this) && suspended.isEmpty()) {
+            SUSPENDED.remove();
+        }
     }
 
     @Override

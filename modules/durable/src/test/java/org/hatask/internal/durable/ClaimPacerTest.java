@@ -64,12 +64,12 @@ class ClaimPacerTest {
     }
 
     @Test
-    void theNextStartOfARateIsTriedThreeTimes() {
+    void theNextStartOfARateIsTriedFourTimes() {
         pacer.expectStart(Duration.ofMillis(100));
 
         advanceTo(10_000);
 
-        assertThat(claimMillis).containsExactly(100L, 120L, 140L);
+        assertThat(claimMillis).containsExactly(100L, 120L, 140L, 160L);
     }
 
     @Test

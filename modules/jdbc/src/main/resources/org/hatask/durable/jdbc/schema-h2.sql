@@ -169,9 +169,11 @@ CREATE TABLE IF NOT EXISTS ha_task_signal (
     id               BIGINT GENERATED ALWAYS AS IDENTITY,
     lane             VARCHAR NOT NULL,
     due_at           BIGINT,
+    ready_at         BIGINT NOT NULL,
     PRIMARY KEY (id)
 );
 CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
+CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, ready_at DESC);
 
 -- The last start under each rate limit, in microseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_rate (

@@ -170,7 +170,9 @@ CREATE TABLE IF NOT EXISTS ha_task_signal (
     id               BIGINT NOT NULL AUTO_INCREMENT,
     lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     due_at           BIGINT,
+    ready_at         BIGINT NOT NULL,
     INDEX ha_task_signal_lane (cluster, lane),
+    INDEX ha_task_signal_ready (cluster, ready_at),
     PRIMARY KEY (id)
 ) ENGINE = InnoDB;
 

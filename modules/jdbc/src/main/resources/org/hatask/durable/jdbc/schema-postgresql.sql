@@ -173,9 +173,11 @@ CREATE TABLE IF NOT EXISTS ha_task_signal (
     id               BIGINT GENERATED ALWAYS AS IDENTITY,
     lane             TEXT COLLATE "C" NOT NULL,
     due_at           BIGINT,
+    ready_at         BIGINT NOT NULL,
     PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
+CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, ready_at) WHERE ready_at >= 0;
 
 -- The last start under each rate limit, in microseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_rate (

@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -41,6 +42,9 @@ final class ApplicationTransaction {
 
     /** See {@link Joinable#lockedTasks}. A transaction manager creates a holder for each transaction. */
     private final Map<ConnectionHolder, Set<String>> lockedTasks = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** See {@link Joinable#orderedTasks}. */
+    private final Map<ConnectionHolder, List<String>> orderedTasks = Collections.synchronizedMap(new WeakHashMap<>());
 
     ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections, JdbcStoreSettings settings) {
         this.dataSource = withoutProxies(dataSource);
@@ -120,8 +124,18 @@ final class ApplicationTransaction {
             return lockedTasks.computeIfAbsent(holder, any -> new HashSet<>());
         }
 
-        boolean isSameAs(Joinable other) {
-            return holder == other.holder;
+        /** Returns the modifiable list of ids for {@link CommitOrder}. Includes tasks that a rollback to a savepoint has removed. */
+        List<String> orderedTasks() {
+            return orderedTasks.computeIfAbsent(holder, any -> new ArrayList<>());
+        }
+
+        /** Returns whether JPA or Hibernate commits the connection. See {@link #belongsToTransaction}. */
+        boolean isManagedByOrm() {
+            return !holder.isSynchronizedWithTransaction();
+        }
+
+        ConnectionHolder holder() {
+            return holder;
         }
 
         /**

@@ -1,22 +1,36 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.sql.Savepoint;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.TransactionScope;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
- * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} just before the commit, so that their
- * order is that of the commits and not that of the calls. A task that is submitted later during the commit keeps the position of its
- * insert, which is higher. The thread of the transaction owns the instance.
+ * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} after the last write of the transaction.
+ * That write may wait for the row lock of another transaction, so only then is the order of the positions that of the commits. A task that
+ * is submitted even later keeps the position of its insert, which is higher. The thread of the transaction owns the instance.
  */
-final class CommitOrder implements TransactionSynchronization {
+final class CommitOrder {
+
+    private static final Logger log = LoggerFactory.getLogger(CommitOrder.class);
+
+    private static final boolean HIBERNATE_PRESENT = Stream.of(
+                    "org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder")
+            .allMatch(name -> ClassUtils.isPresent(name, CommitOrder.class.getClassLoader()));
+
+    private static final String SAVEPOINT = "ha_commit_order";
+    private static final String RUN_DEFERRED_TRIGGERS = "SET CONSTRAINTS ALL IMMEDIATE; RELEASE SAVEPOINT " + SAVEPOINT;
 
     private static final String SET_POSITION = "UPDATE {tasks} SET place = :place WHERE id = :id";
 
@@ -32,9 +46,6 @@ final class CommitOrder implements TransactionSynchronization {
     private final String task;
     private final Lane.Id lane;
 
-    /** Includes the tasks that a rollback to a savepoint has removed. Their updates find no row. */
-    private final List<String> ids = new ArrayList<>();
-
     private CommitOrder(ApplicationTransaction.Joinable transaction, TaskRecord first) {
         this.transaction = transaction;
         task = first.task();
@@ -45,26 +56,67 @@ final class CommitOrder implements TransactionSynchronization {
     static void register(ApplicationTransaction.Joinable transaction, List<TaskRecord> tasks) {
         List<TaskRecord> ordered =
                 tasks.stream().filter(task -> task.flow().ordered()).toList();
-        if (!ordered.isEmpty() && TransactionSynchronizationManager.isSynchronizationActive()) {
-            CommitOrder order = TransactionSynchronizationManager.getSynchronizations().stream()
-                    .filter(each -> each instanceof CommitOrder other && other.transaction.isSameAs(transaction))
-                    .map(CommitOrder.class::cast)
-                    .findFirst()
-                    .orElseGet(() -> new CommitOrder(transaction, ordered.get(0)));
-            ordered.forEach(task -> order.ids.add(task.id()));
-            TransactionSynchronizationManager.registerSynchronization(order);
+        if (ordered.isEmpty()) {
+            return;
+        }
+        List<String> ids = transaction.orderedTasks();
+        if (ids.isEmpty()) {
+            new CommitOrder(transaction, ordered.get(0)).schedule();
+        }
+        ordered.forEach(task -> ids.add(task.id()));
+    }
+
+    /** Uses the latest callback that the transaction offers. */
+    private void schedule() {
+        if (transaction.isManagedByOrm()
+                && HIBERNATE_PRESENT
+                && HibernateCommit.runAfterFlush(transaction.holder().getConnection(), this::finish)) {
+            return;
+        }
+        boolean observed = TransactionScope.runBeforeCommit(transaction.holder(), status -> {
+            if (transaction.isManagedByOrm()) {
+                // Another JPA provider. The transaction manager translates the exceptions.
+                status.flush();
+            }
+            finish();
+        });
+        if (!observed && TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    // Other synchronizations may still write, so the constraints must stay deferred.
+                    transaction.write(task, CommitOrder.this::setPositions);
+                }
+            });
         }
     }
 
-    @Override
-    public void beforeCommit(boolean readOnly) {
-        transaction.write(task, this::setPositions);
+    private void finish() {
+        transaction.write(task, session -> {
+            if (session.database() == Database.POSTGRESQL) {
+                runDeferredTriggers(session);
+            }
+            return setPositions(session);
+        });
+    }
+
+    /** Does the work that the COMMIT statement would do next, and thus waits for no other locks than that statement. */
+    private static void runDeferredTriggers(SqlSession session) throws SQLException {
+        Savepoint savepoint = session.connection().setSavepoint(SAVEPOINT);
+        try {
+            session.update(RUN_DEFERRED_TRIGGERS, Map.of());
+        } catch (SQLException e) {
+            // The triggers are pending again, so the application gets the usual exception from its commit.
+            log.debug("A deferred constraint or trigger failed; leaving it to the commit", e);
+            session.connection().rollback(savepoint);
+        }
     }
 
     private boolean setPositions(SqlSession session) throws SQLException {
         boolean avoidsScan = session.database() == Database.POSTGRESQL
                 && !session.query(AVOID_TABLE_SCAN, Map.of(), row -> true).isEmpty();
-        Map<String, Long> positions = LaneSignals.positions(session, new LaneSignals.Signal(lane, null), ids);
+        Map<String, Long> positions =
+                LaneSignals.positions(session, new LaneSignals.Signal(lane, null), transaction.orderedTasks());
         session.batch(
                 SET_POSITION, positions.entrySet(), each -> Map.of("id", each.getKey(), "place", each.getValue()));
         if (avoidsScan) {

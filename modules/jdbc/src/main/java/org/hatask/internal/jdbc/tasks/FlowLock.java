@@ -25,6 +25,7 @@ final class FlowLock {
 
     private static final Duration MAX_WAIT = Duration.ofMillis(200);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(2);
+    private static final int MAX_RETRY_PAUSES = 5;
 
     /** For how long callers try only once after a wait has failed. The same thread must also claim the tasks without a limit. */
     private static final Duration WITHOUT_WAIT = Duration.ofSeconds(2);
@@ -82,8 +83,13 @@ final class FlowLock {
                 recordFailure(failures + 1);
                 return result;
             }
-            LockSupport.parkNanos(RETRY_PAUSE.toNanos() * Math.min(attempt, 5));
+            LockSupport.parkNanos(RETRY_PAUSE.toNanos() * Math.min(attempt, MAX_RETRY_PAUSES));
         }
+    }
+
+    /** Pauses until every waiting caller has tried again. The lock has no queue, so a loop without this pause could starve the others. */
+    static void yieldToWaiters() {
+        LockSupport.parkNanos(RETRY_PAUSE.toNanos() * (MAX_RETRY_PAUSES + 1));
     }
 
     private <T> Optional<T> tryOnce(SqlSession session, Work<T> work) throws SQLException {

@@ -21,6 +21,9 @@ final class JdbcFlowControl {
     private final FlowLock lock;
     private final LaneSignals signals = new LaneSignals();
 
+    /** Whether the last maintenance has left work. */
+    private volatile boolean hasBacklog;
+
     JdbcFlowControl(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
         this.connections = connections;
         this.quarantine = quarantine;
@@ -44,7 +47,10 @@ final class JdbcFlowControl {
         if (connections.query(IS_USED, Map.of(), row -> true).isEmpty()) {
             return false;
         }
-        return lock.run((session, now) -> {
+        if (hasBacklog) {
+            FlowLock.yieldToWaiters();
+        }
+        hasBacklog = lock.run((session, now) -> {
                     LaneTables tables = new LaneTables(session, signals, now);
                     boolean hasSignals = tables.applySignals();
                     boolean hasMore = tables.pruneStarts() || hasSignals;
@@ -53,6 +59,8 @@ final class JdbcFlowControl {
                     }
                     return hasMore;
                 })
-                .orElse(false);
+                // A busy lock must not postpone the rest of a backlog until the next regular maintenance.
+                .orElse(hasBacklog);
+        return hasBacklog;
     }
 }

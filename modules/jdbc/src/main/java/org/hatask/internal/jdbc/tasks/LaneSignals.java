@@ -2,12 +2,12 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.sql.Types;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
@@ -32,14 +32,23 @@ final class LaneSignals {
 
     private static final int QUEUE_DIGITS = 16;
 
-    private static final String INSERT =
-            "INSERT INTO {signals} (cluster, lane, due_at) VALUES ({cluster}, :lane, :dueAt)";
+    /** The column {@code ready_at} is the time from which the signal can let a task start. */
+    private static final String INSERT = """
+            INSERT INTO {signals} (cluster, lane, due_at, ready_at) VALUES ({cluster}, :lane, :dueAt, GREATEST({now}, :notBefore))
+            """;
+
     private static final String INSERT_WITH_ID =
             "{h2 SELECT id FROM FINAL TABLE (}" + INSERT + "{h2 )}{postgresql  RETURNING id}";
 
     private static final String NEXT_PAGE = """
             {first %d SELECT id, lane, due_at FROM {signals} {index signal_lane}
              WHERE cluster = {cluster} AND lane > :after ORDER BY {h2 cluster,} lane}
+            """.formatted(PAGE);
+
+    /** The condition {@code ready_at >= 0} selects the partial index of PostgreSQL. */
+    private static final String NEWEST_READY = """
+            {first %d SELECT id, lane, due_at FROM {signals} {index signal_ready}
+             WHERE cluster = {cluster} AND ready_at >= 0 AND ready_at <= :until ORDER BY {h2 cluster,} ready_at DESC}
             """.formatted(PAGE);
 
     private static final String DELETE = "DELETE FROM {signals} WHERE id IN (:ids)";
@@ -120,37 +129,28 @@ final class LaneSignals {
                 "lane",
                 signal.lane().queue() + signal.lane().key(),
                 "dueAt",
-                SqlSession.nullable(signal.dueAt(), Types.BIGINT));
+                SqlSession.nullable(signal.dueAt(), Types.BIGINT),
+                "notBefore",
+                Objects.requireNonNullElse(signal.dueAt(), 0L));
     }
 
     /**
-     * Deletes a bounded number of signals, and adds them to the list. Skips ahead after each page, so that the signals of one key or one
+     * Deletes a bounded number of signals, and adds them to the list. Starts with the newest signals that can let a task start now, so
+     * that these do not wait behind a backlog. Then reads by lane and skips ahead after each page, so that the signals of one key or one
      * queue cannot hide the others.
      *
      * @return whether signals may be left
      */
-    boolean take(SqlSession session, List<Signal> taken) throws SQLException {
+    boolean take(SqlSession session, Instant now, List<Signal> taken) throws SQLException {
+        takePage(session, NEWEST_READY, Map.of("until", now.toEpochMilli()), taken);
         for (int page = 0; page < PAGES; page++) {
-            List<Row> rows = session.query(
-                    NEXT_PAGE,
-                    Map.of("after", cursor),
-                    row -> new Row(row.getLong("id"), row.getString("lane"), row.getObject("due_at", Long.class)));
-            Set<String> lanes = new HashSet<>();
-            for (Row row : rows) {
-                lanes.add(row.lane());
-                if (LaneTables.LANE.matcher(row.lane()).matches()) {
-                    taken.add(new Signal(new Lane.Id(row.lane().substring(QUEUE_DIGITS), queueOf(row)), row.dueAt()));
-                }
-            }
-            if (session.database() == Database.MYSQL) {
-                session.batch(DELETE_ONE, rows, row -> Map.of("id", row.id()));
-            } else if (!rows.isEmpty()) {
-                session.update(DELETE, Map.of("ids", rows.stream().map(Row::id).toList()));
-            }
+            List<Row> rows = takePage(session, NEXT_PAGE, Map.of("after", cursor), taken);
             if (rows.size() == PAGE) {
                 Row last = rows.get(PAGE - 1);
                 // The letter g follows all hexadecimal digits.
-                cursor = lanes.size() > MANY_LANES ? queueOf(last) + "g" : last.lane();
+                cursor = rows.stream().map(Row::lane).distinct().count() > MANY_LANES
+                        ? queueOf(last) + "g"
+                        : last.lane();
             } else if (cursor.isEmpty()) {
                 return false;
             } else {
@@ -158,6 +158,25 @@ final class LaneSignals {
             }
         }
         return true;
+    }
+
+    private static List<Row> takePage(SqlSession session, String sql, Map<String, ?> parameters, List<Signal> taken)
+            throws SQLException {
+        List<Row> rows = session.query(
+                sql,
+                parameters,
+                row -> new Row(row.getLong("id"), row.getString("lane"), row.getObject("due_at", Long.class)));
+        for (Row row : rows) {
+            if (LaneTables.LANE.matcher(row.lane()).matches()) {
+                taken.add(new Signal(new Lane.Id(row.lane().substring(QUEUE_DIGITS), queueOf(row)), row.dueAt()));
+            }
+        }
+        if (session.database() == Database.MYSQL) {
+            session.batch(DELETE_ONE, rows, row -> Map.of("id", row.id()));
+        } else if (!rows.isEmpty()) {
+            session.update(DELETE, Map.of("ids", rows.stream().map(Row::id).toList()));
+        }
+        return rows;
     }
 
     private static String queueOf(Row row) {

@@ -149,7 +149,7 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
     /** Applies a bounded number of signals. Returns whether signals may be left. */
     boolean applySignals() throws SQLException {
         List<Signal> taken = new ArrayList<>();
-        boolean more = signals.take(session, taken);
+        boolean more = signals.take(session, now, taken);
         wake(taken.stream().map(signal -> signal.lane().key()).collect(Collectors.toSet()), taken);
         return more;
     }

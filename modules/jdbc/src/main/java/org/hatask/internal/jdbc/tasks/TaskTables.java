@@ -34,7 +34,7 @@ final class TaskTables {
             "SELECT cluster, worker, lease_end FROM {workers} WHERE 1 = 0",
             "SELECT cluster, task FROM {paused} WHERE 1 = 0",
             "SELECT cluster, key_hash, queue, turn, due_at, limits FROM {lanes} WHERE 1 = 0",
-            "SELECT cluster, id, lane, due_at FROM {signals} WHERE 1 = 0",
+            "SELECT cluster, id, lane, due_at, ready_at FROM {signals} WHERE 1 = 0",
             "SELECT cluster, rate, last_start, keep_until FROM {rates} WHERE 1 = 0",
             "SELECT cluster, id, version, state, owner, created_at, check_at, details, details_key FROM {batches} WHERE 1 = 0",
             "SELECT cluster, id, version, details, details_key FROM {chunks} WHERE 1 = 0",

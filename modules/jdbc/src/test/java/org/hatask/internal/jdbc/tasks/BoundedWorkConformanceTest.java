@@ -221,7 +221,7 @@ abstract class BoundedWorkConformanceTest {
         measure("repair", 3000, TaskStore::runMaintenance);
         measure("claim after the repair", 5000, store -> assertThat(claimOrdered(store))
                 .isEmpty());
-        jdbc.execute("INSERT INTO ha_task_signal (cluster, lane, due_at) SELECT 'shop', '%s%s', n FROM %s"
+        jdbc.execute("INSERT INTO ha_task_signal (cluster, lane, due_at, ready_at) SELECT 'shop', '%s%s', n, n FROM %s"
                 .formatted(halted.get("queue"), halted.get("key_hash"), numbers(many)));
         measure("claim behind signals", 3000, store -> {
             store.submit(List.of(ordered(store, "newer")));

@@ -6,6 +6,7 @@ import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settin
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hatask.NodeLoss;
 import org.hatask.internal.durable.Transitions;
@@ -31,6 +33,7 @@ import org.hatask.test.FlowControlConformanceTest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -215,6 +218,32 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         for (String table : List.of("ha_task_lane", "ha_task_signal", "ha_task_rate")) {
             assertThat(jdbc.queryForList("SELECT * FROM " + table)).as(table).isEmpty();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mail, 3600", "plain, 3600", "plain, 0"})
+    void aNewKeyDoesNotWaitBehindTheSignalsOfABurst(String burstName, int dueInSeconds) {
+        submitBurst(burstName, Duration.ofSeconds(dueInSeconds));
+        List<String> fresh =
+                IntStream.range(0, 5).mapToObj(i -> submit("mail", "new" + i)).toList();
+        // The tasks of the burst cannot start, so that slots are free.
+        store.pause("plain");
+
+        assertThat(runNext()).containsExactlyInAnyOrderElementsOf(fresh);
+
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofSeconds(60))
+                .until(() -> !store.runMaintenance());
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).isEmpty();
+    }
+
+    private void submitBurst(String name, Duration delay) {
+        Instant now = store.now();
+        store.submit(IntStream.range(0, 1500)
+                .mapToObj(i -> TaskRecord.submitted(
+                                UUID.randomUUID().toString(), name, SIGNATURE, "[]", now, "n1", null, delay, null, 1)
+                        .withFlow(new TaskFlow("burst" + i, 0, false, null)))
+                .toList());
     }
 
     private String submit(String name, String key) {
