@@ -1,5 +1,6 @@
 package org.hatask.benchmarks;
 
+import org.hatask.benchmarks.durable.BatchBenchmark;
 import java.util.Arrays;
 import org.hatask.benchmarks.calls.CallsBenchmark;
 import org.hatask.benchmarks.calls.ContenderProcess;
@@ -30,6 +31,7 @@ public final class Benchmarks {
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)
               durable     durable tasks submitted and completed per second, with and without limits, compared with db-scheduler, JobRunr, DBOS
+              batch       a batch compared with plain durable tasks, its speed-up on more nodes, and the heap for a million children
               masters     fenced writes per second with one master and with many, and delays when a node is killed
               growth      load on ZooKeeper and on each node as the cluster grows
               starter     overhead of the starter in a plain web application: startup, heap, threads, classes
@@ -48,6 +50,7 @@ public final class Benchmarks {
                 case "mixed" -> MixedBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));
                 case "durable" -> DurableBenchmark.run(new Arguments(rest));
+                case "batch" -> BatchBenchmark.run(new Arguments(rest));
                 case "masters" -> MastersBenchmark.run(new Arguments(rest));
                 case "growth" -> GrowthBenchmark.run(new Arguments(rest));
                 case "starter" -> StarterBenchmark.run(new Arguments(rest));
