@@ -1,12 +1,12 @@
 package org.hatask.benchmarks;
 
-import org.hatask.benchmarks.durable.BatchBenchmark;
 import java.util.Arrays;
 import org.hatask.benchmarks.calls.CallsBenchmark;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.MixedBenchmark;
 import org.hatask.benchmarks.calls.NodeDeathBenchmark;
 import org.hatask.benchmarks.calls.TakeoverBenchmark;
+import org.hatask.benchmarks.durable.BatchBenchmark;
 import org.hatask.benchmarks.durable.DurableBenchmark;
 import org.hatask.benchmarks.growth.CountingZooKeeper;
 import org.hatask.benchmarks.growth.GrowthBenchmark;

@@ -1,12 +1,12 @@
 package org.hatask.benchmarks.durable;
 
-import java.util.concurrent.CompletableFuture;
 import com.zaxxer.hikari.HikariDataSource;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -137,7 +137,10 @@ public final class BatchBenchmark {
                 pool,
                 options.threads(),
                 List.of(Jobs.class),
-                List.of("ha.node.id=n" + nodes.size(), "ha.coordination.type=jdbc", "ha.jdbc.initialize-schema=always")));
+                List.of(
+                        "ha.node.id=n" + nodes.size(),
+                        "ha.coordination.type=jdbc",
+                        "ha.jdbc.initialize-schema=always")));
     }
 
     private void measureCost() throws Exception {
