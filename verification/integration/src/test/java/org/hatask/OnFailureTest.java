@@ -115,6 +115,11 @@ class OnFailureTest {
             tasks.getObject().submit("mail");
             throw new IllegalStateException("The pager is down");
         }
+
+        @HaTask(name = "alertAll", delivery = DURABLE)
+        public void alertAll(FailedTask failed) {
+            tasks.getObject().batch("mail", () -> tasks.getObject().submit("mail"));
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -240,6 +245,19 @@ class OnFailureTest {
         // A handler is also an ordinary task.
         node.bean(Jobs.class).failed(ALERTS.get(0));
         assertThat(awaitHandled("mail").exception()).hasMessage("The mail server is down");
+    }
+
+    @Test
+    void theDefaultHandlerDoesNotLoopWhenTheTasksOfItsBatchFail(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "ha.durable.on-failure=alertAll").bean(HaTasks.class);
+
+        tasks.submit("mail");
+
+        // The first task, the child and the then task fail.
+        await().atMost(LONG)
+                .until(() ->
+                        tasks.list("mail", Set.of(TaskState.FAILED), null, 10).size() >= 3);
+        assertThat(tasks.list("alertAll", Set.of(), null, 10)).hasSize(1);
     }
 
     @Test
