@@ -214,6 +214,19 @@ class BatchesTest {
     }
 
     @Test
+    void retryingAnInnerBatchDoesNotRepeatTheFailedThenTaskWithTheOldCounts() {
+        BROKEN.addAll(List.of(-1, 0, 10));
+        String id = tasks.batch("close", () -> tasks.submit("group", 10, 20));
+        awaitState(id, BatchState.FAILED);
+
+        BROKEN.clear();
+        batches.retryFailed(id);
+
+        eventually(() -> CLOSED.stream().anyMatch(closed -> closed.batch().allSucceeded()));
+        assertThat(CLOSED).extracting(closed -> closed.batch().round()).containsExactly(1, 2);
+    }
+
+    @Test
     void aRetriedChildLeadsToAnotherRound() {
         BROKEN.addAll(List.of(1, 2));
         String id = tasks.batch("close", () -> submitParts(tasks, 1, 2, 3));

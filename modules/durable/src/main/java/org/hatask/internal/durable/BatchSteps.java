@@ -407,7 +407,9 @@ final class BatchSteps {
                 ids,
                 task -> !task.state().isFinal() && !task.cancelRequested(),
                 task -> Transitions.cancel(task, now));
-        changeInnerBatches(ids, inner -> !inner.state.isFinished(), inner -> cancel(inner, now));
+        innerBatches(ids).stream()
+                .filter(inner -> !inner.state.isFinished())
+                .forEach(inner -> change(inner.id(), current -> cancel(current, now)));
     }
 
     /** Repeats the sweep until nothing runs, because a task may have changed during a sweep, or an inner batch may have started. */
@@ -424,7 +426,7 @@ final class BatchSteps {
 
     private void retryPage(Batch batch, Instant now) {
         List<String> ids = nextPage(batch, window -> !window.settled() || window.failed() > 0);
-        if (batch.sweep == null && batch.state != BatchState.FAILED) {
+        if (batch.sweep == null && batch.state == BatchState.RUNNING) {
             return; // A retried child leads to a new round, so the then task of the earlier round is not retried.
         }
         changeTasks(
@@ -433,8 +435,21 @@ final class BatchSteps {
                 task -> task.state() == TaskState.FAILED || task.state() == TaskState.PARKED,
                 task -> Transitions.retry(task, now));
         batch.writes.replaced().forEach(task -> batch.reopen(task.id(), now));
-        changeInnerBatches(
-                ids, inner -> inner.state == BatchState.FAILED, inner -> inner.startSweep(Batch.Sweep.RETRY));
+        for (Batch inner : innerBatches(ids)) {
+            // An inner batch with reopensOuter was restarted by a step of this batch that was not stored.
+            if (inner.state == BatchState.FAILED || inner.reopensOuter) {
+                change(inner.id(), current -> retryInner(current, now));
+                batch.reopen(Objects.requireNonNull(inner.parent.taskId()), now);
+            }
+        }
+    }
+
+    /** The inner batch leaves FAILED at once. Otherwise the outer batch would run its {@code then} task with the old failure. */
+    private static void retryInner(Batch inner, Instant now) {
+        if (inner.state == BatchState.FAILED) {
+            inner.moveTo(BatchState.COMPLETING, now);
+            inner.startSweep(Batch.Sweep.RETRY);
+        }
     }
 
     /** Returns the next children of the sweep that are in one of the wanted windows. At the end, returns the {@code then} task. */
@@ -461,10 +476,8 @@ final class BatchSteps {
                 store.find(wantedIds).stream().filter(wanted).map(change).toList());
     }
 
-    private void changeInnerBatches(List<String> memberIds, Predicate<Batch> wanted, Consumer<Batch> change) {
-        Batch.findAll(store, memberIds.stream().map(Batch::idFor).toList()).stream()
-                .filter(wanted)
-                .forEach(inner -> change(inner.id(), change));
+    private List<Batch> innerBatches(List<String> memberIds) {
+        return Batch.findAll(store, memberIds.stream().map(Batch::idFor).toList());
     }
 
     // Retention
