@@ -189,7 +189,7 @@ record FailureHandlers(
                     own.map(task -> task.mostCommonName(cluster.view().members()))
                             .orElse(handler.task()),
                     SIGNATURE,
-                    new RecordedCall(context, TaskJson.writeSnapshot(candidate)).text(),
+                    new RecordedCall(context, TaskJson.toJson(candidate)).text(),
                     snapshot.failedAt(),
                     cluster.view().self().id(),
                     null,

@@ -69,7 +69,7 @@ record FailureSnapshot(
      * @throws CodecException if the JSON is invalid
      */
     static FailedTask read(String json, TaskRegistry registry, ArgumentCodec codec) {
-        return TaskJson.readSnapshot(json)
+        return TaskJson.read(json, FailureSnapshot.class)
                 .orElseThrow(() -> new CodecException("The stored description of the failed task cannot be read", null))
                 .toFailedTask(registry, codec);
     }

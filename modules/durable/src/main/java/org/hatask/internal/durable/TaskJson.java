@@ -52,8 +52,6 @@ public final class TaskJson {
 
     private static final TypeReference<Recurrence> RECURRENCE = new TypeReference<>() {};
 
-    private static final TypeReference<FailureSnapshot> SNAPSHOT = new TypeReference<>() {};
-
     /** Makes a recurrence a nested object in the JSON of a record. */
     private static final class FromStoredRecurrence extends StdConverter<StoredRecurrence, Recurrence> {
         @Override
@@ -125,15 +123,6 @@ public final class TaskJson {
     /** Reads a failure. Returns empty if the JSON is invalid. */
     public static Optional<TaskFailure> readFailure(String json) {
         return read(json, FAILURE);
-    }
-
-    static String writeSnapshot(FailureSnapshot snapshot) {
-        return toJson(snapshot);
-    }
-
-    /** Reads the argument of a failure handler. Returns empty if the JSON is invalid. */
-    static Optional<FailureSnapshot> readSnapshot(String json) {
-        return read(json, SNAPSHOT);
     }
 
     public static String writeRecurrence(Recurrence recurrence) {
