@@ -206,7 +206,9 @@ public record Schema(String folder, String defaultTable, String table) {
         if (!versions.isEmpty() && !versions.contains(expected)) {
             throw new SQLException(
                     table + " has the schema version " + versions + ", but this release of HA Task needs version "
-                            + expected + ". Use the release that matches the tables, or migrate them",
+                            + expected
+                            + ". The script does not change existing tables. Use the release that matches the"
+                            + " tables, or drop the tables when their data is no longer needed, and create them again",
                     "42000");
         }
         return !versions.isEmpty();
