@@ -2,7 +2,6 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import jakarta.persistence.Entity;
@@ -138,12 +137,7 @@ class CommitOrderTest {
         account = UUID.randomUUID().toString();
         jdbc.execute("""
                 CREATE TABLE IF NOT EXISTS account (id text PRIMARY KEY, status text CHECK (status <> 'invalid'));
-                CREATE TABLE IF NOT EXISTS mirror (id text PRIMARY KEY, log text, open boolean);
-                DROP TABLE IF EXISTS late;
-                CREATE TABLE late (id text, status text);
-                CREATE OR REPLACE FUNCTION apply_late() RETURNS trigger LANGUAGE plpgsql AS $$
-                    BEGIN UPDATE account SET status = new.status WHERE id = new.id; RETURN NULL; END $$;
-                CREATE CONSTRAINT TRIGGER late AFTER INSERT ON late INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION apply_late()
+                CREATE TABLE IF NOT EXISTS mirror (id text PRIMARY KEY, log text, open boolean)
                 """);
         jdbc.update("INSERT INTO account VALUES (?, 'new')", account);
         jdbc.update("INSERT INTO mirror VALUES (?, '', FALSE)", account);
@@ -168,15 +162,6 @@ class CommitOrderTest {
                     update("second");
                 }
             });
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"jpa", "jdbc"})
-    void aDeferredTriggerComesFirst(String manager) {
-        assertOrderOfCommits(manager, () -> {
-            updateLate("second");
-            submit("second");
         });
     }
 
@@ -207,22 +192,6 @@ class CommitOrderTest {
                     submit("invalid");
                 }))
                 .isInstanceOf(DataIntegrityViolationException.class);
-
-        submit("next");
-        assertMirrored("next ");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"jpa", "jdbc"})
-    void aFailedTriggerThrowsTheSameExceptionAsWithoutATask(String manager) {
-        Throwable usual = catchThrowable(() -> inTransaction(manager, () -> updateLate("invalid")));
-
-        assertThatThrownBy(() -> inTransaction(manager, () -> {
-                    updateLate("invalid");
-                    submit("invalid");
-                }))
-                .isExactlyInstanceOf(usual.getClass())
-                .hasMessage(usual.getMessage());
 
         submit("next");
         assertMirrored("next ");
@@ -263,10 +232,6 @@ class CommitOrderTest {
 
     private void update(String status) {
         jdbc.update("UPDATE account SET status = ? WHERE id = ?", status, account);
-    }
-
-    private void updateLate(String status) {
-        jdbc.update("INSERT INTO late VALUES (?, ?)", account, status);
     }
 
     private String status() {

@@ -1,7 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -10,8 +9,6 @@ import org.hatask.internal.durable.TransactionScope;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.TaskRecord;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -23,14 +20,9 @@ import org.springframework.util.ClassUtils;
  */
 final class CommitOrder {
 
-    private static final Logger log = LoggerFactory.getLogger(CommitOrder.class);
-
     private static final boolean HIBERNATE_PRESENT = Stream.of(
                     "org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder")
             .allMatch(name -> ClassUtils.isPresent(name, CommitOrder.class.getClassLoader()));
-
-    private static final String SAVEPOINT = "ha_commit_order";
-    private static final String RUN_DEFERRED_TRIGGERS = "SET CONSTRAINTS ALL IMMEDIATE; RELEASE SAVEPOINT " + SAVEPOINT;
 
     private static final String SET_POSITION = "UPDATE {tasks} SET place = :place WHERE id = :id";
 
@@ -84,32 +76,14 @@ final class CommitOrder {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void beforeCommit(boolean readOnly) {
-                    // Other synchronizations may still write, so the constraints must stay deferred.
-                    transaction.write(task, CommitOrder.this::setPositions);
+                    finish();
                 }
             });
         }
     }
 
     private void finish() {
-        transaction.write(task, session -> {
-            if (session.database() == Database.POSTGRESQL) {
-                runDeferredTriggers(session);
-            }
-            return setPositions(session);
-        });
-    }
-
-    /** Does the work that the COMMIT statement would do next, and thus waits for no other locks than that statement. */
-    private static void runDeferredTriggers(SqlSession session) throws SQLException {
-        Savepoint savepoint = session.connection().setSavepoint(SAVEPOINT);
-        try {
-            session.update(RUN_DEFERRED_TRIGGERS, Map.of());
-        } catch (SQLException e) {
-            // The triggers are pending again, so the application gets the usual exception from its commit.
-            log.debug("A deferred constraint or trigger failed; leaving it to the commit", e);
-            session.connection().rollback(savepoint);
-        }
+        transaction.write(task, this::setPositions);
     }
 
     private boolean setPositions(SqlSession session) throws SQLException {
