@@ -74,8 +74,12 @@ public interface HaTasks {
      */
     String batch(String then, Runnable submissions);
 
-    /** Returns the batch with this id, or an empty value if the batch does not exist or was deleted after its retention period. */
-    Optional<BatchStatus> findBatch(String batchId);
+    /**
+     * Returns a batch, or an empty value if the batch does not exist yet or was deleted after its retention period.
+     *
+     * @param id the id of the batch, or of the durable task that is its parent
+     */
+    Optional<BatchStatus> findBatch(String id);
 
     /** Returns the task with this id, or an empty value if the task does not exist or was deleted after its retention period. */
     Optional<DurableTask> find(String taskId);

@@ -66,8 +66,8 @@ class BatchesTest {
     }
 
     String batchOf(DurableTask parent) {
-        eventually(() -> batches.findByParent(parent.id()).isPresent());
-        return batches.findByParent(parent.id()).orElseThrow().id();
+        eventually(() -> tasks.findBatch(parent.id()).isPresent());
+        return tasks.findBatch(parent.id()).orElseThrow().id();
     }
 
     /** Runs the script in a durable parent, and returns the results that the then task has seen. */

@@ -523,9 +523,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public Optional<BatchStatus> findBatch(String batchId) {
-        requireArgument(batchId, "id of the batch");
-        return manager.batches().find(batchId);
+    public Optional<BatchStatus> findBatch(String id) {
+        requireArgument(id, "id of the batch");
+        Batches batches = manager.batches();
+        return batches.find(id).or(() -> batches.findByParent(id));
     }
 
     @Override
