@@ -37,14 +37,14 @@ final class BatchAudit {
         }
     }
 
-    /** Waits until a tenth of the contracts is valued. */
-    void awaitProgress(Duration timeout) {
-        Polling.until(timeout, () -> valued() >= contracts / 10);
+    /** Waits until some contracts are valued. Reads the counts of the batch, because counting its tasks would slow the database. */
+    void awaitProgress(URI node, Duration timeout) {
+        Polling.until(timeout, () -> client.revaluation(node, id).path("open").asInt(contracts) <= contracts * 0.95);
     }
 
     /** Records the progress right after the kill, and returns the number of valued contracts. */
     long recordKill() {
-        valuedAtKill = valued();
+        valuedAtKill = tasks("revalue").getOrDefault("SUCCEEDED", 0L);
         return valuedAtKill;
     }
 
@@ -72,11 +72,6 @@ final class BatchAudit {
                 parts.equals(Map.of("SUCCEEDED", (long) contracts)) && totals.equals(Map.of("SUCCEEDED", 1L)),
                 "one task per contract, and one for the total",
                 "tasks " + parts + " and " + totals);
-    }
-
-    /** Reads the tables, because the counts of a batch may be some seconds old. */
-    private long valued() {
-        return tasks("revalue").getOrDefault("SUCCEEDED", 0L);
     }
 
     private Map<String, Long> tasks(String name) {

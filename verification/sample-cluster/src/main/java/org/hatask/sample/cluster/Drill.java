@@ -93,7 +93,7 @@ final class Drill {
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         BatchAudit batch = new BatchAudit(cluster.database(), client, victim.uri(), contracts);
         timeline.add(victim.id() + " has submitted a batch that values " + contracts + " contracts");
-        batch.awaitProgress(TIMEOUT);
+        batch.awaitProgress(victim.uri(), TIMEOUT);
         long oldEpoch = watch.first().lastKey();
         Instant killed = Instant.now();
         victim.kill();
