@@ -64,7 +64,7 @@ class DocumentationTest {
         assertThat(names).isEqualTo(rows.keySet());
     }
 
-    /** Returns the metadata of our properties, except for the maps of tasks and groups, whose keys the application chooses. */
+    /** Returns the metadata of our properties, except for the maps of tasks, groups and limits, whose keys the application chooses. */
     private static List<JsonNode> metadata() throws IOException {
         JsonNode metadata = new ObjectMapper()
                 .readTree(ROOT.resolve(
@@ -73,7 +73,8 @@ class DocumentationTest {
         List<JsonNode> properties = new ArrayList<>();
         for (JsonNode property : metadata.path("properties")) {
             String name = property.path("name").asText();
-            if (name.startsWith("ha.") && !Set.of("ha.tasks", "ha.groups").contains(name)) {
+            if (name.startsWith("ha.")
+                    && !Set.of("ha.tasks", "ha.groups", "ha.limits").contains(name)) {
                 properties.add(property);
             }
         }
