@@ -1,5 +1,6 @@
 package org.hatask.sample.pricing;
 
+import org.hatask.Limit;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.concurrent.CompletableFuture;
@@ -41,8 +42,8 @@ public class Revaluations {
                 "revalue.total", () -> contracts.all().forEach(contract -> tasks.submit("revalue", contract)));
     }
 
-    /** Values one contract. The low priority lets the confirmations of trades start first. */
-    @HaTask(name = "revalue", delivery = Delivery.DURABLE, priority = -1)
+    /** Values one contract. The low priority and the rate leave slots and processor time for trades. */
+    @HaTask(name = "revalue", delivery = Delivery.DURABLE, priority = -1, limit = @Limit(rate = "400/1s"))
     public CompletableFuture<Valuation> value(OptionContract contract) {
         return CompletableFuture.completedFuture(Lattice.value(contract, properties.latticeSteps(), node.id()));
     }
