@@ -1,6 +1,5 @@
 package org.hatask.sample.pricing;
 
-import org.hatask.Limit;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +7,7 @@ import org.hatask.BatchResult;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
+import org.hatask.Limit;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
 import org.springframework.stereotype.Service;

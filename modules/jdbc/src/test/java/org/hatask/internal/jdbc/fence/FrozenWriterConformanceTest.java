@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -134,7 +135,9 @@ abstract class FrozenWriterConformanceTest {
                 "partition",
                 "",
                 "isDurable",
-                false);
+                false,
+                "masterOnlyClass",
+                Optional.empty());
         TaskContext task = (TaskContext) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {TaskContext.class, FenceFloors.FloorProvider.class},
@@ -259,7 +262,9 @@ abstract class FrozenWriterConformanceTest {
         former.freeze("a", 1);
         // The fence calls only isDurable when the epoch is given.
         TaskContext durable = (TaskContext) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {TaskContext.class}, (proxy, method, arguments) -> true);
+                getClass().getClassLoader(),
+                new Class<?>[] {TaskContext.class},
+                (proxy, method, arguments) -> method.getName().equals("masterOnlyClass") ? Optional.empty() : true);
         Future<?> task = threads.submit(() -> TaskContext.callWith(durable, () -> {
             survivor.write("a", 1);
             return null;
