@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,9 +27,12 @@ import java.util.function.UnaryOperator;
 import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.Transitions;
 import org.hatask.spi.BatchChange;
 import org.hatask.spi.BatchIds;
+import org.hatask.spi.BatchRecord;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
@@ -296,6 +300,67 @@ class BatchFaultsTest {
         cluster.restart("n1");
 
         eventually(() -> CLOSED.size() == 1);
+    }
+
+    @Test
+    void aChildThatTheCancellationHasNotReachedDoesNotStart(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "ha.durable.lease=1h").bean(HaTasks.class);
+        String id = tasks.batch("close", () -> tasks.prepare("part", 1, "")
+                .startAfter(Duration.ofMinutes(5))
+                .submit());
+        eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.RUNNING);
+
+        // The batch is not due, so no sweep cancels the child.
+        tamper(
+                id,
+                change -> BatchChange.of(inState(
+                        change.batch(), BatchState.CANCELLING, change.batch().owner())));
+        CLOCK_OFFSET.addAndGet(300);
+
+        eventually(
+                () -> store.find(List.of(BatchIds.child(id, 0))).get(0).state().isFinal());
+        assertThat(STARTED).isEmpty();
+        eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.CANCELLED);
+    }
+
+    @Test
+    void aScheduledParentThatIsRetriedAtOnceDoesNotWaitForItsOwnBatch(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1", "shared=false").bean(HaTasks.class);
+        CompletableFuture<BatchRecord> staging = new CompletableFuture<>();
+        BatchJobs.script = (own, context) -> {
+            context.saveCheckpoint("saved");
+            staging.complete(store.listBatches(Set.of(), null, 1).get(0));
+            throw new IllegalStateException("every attempt");
+        };
+        String key = "@scheduled@" + store.now().truncatedTo(ChronoUnit.SECONDS);
+        String template =
+                tasks.prepare("parent").startAfter(Duration.ofDays(1)).submit().id();
+        TaskRecord call = store.find(List.of(template)).get(0);
+        store.submit(List.of(TaskRecord.submitted(
+                "run", "parent", call.signature(), call.arguments(), store.now(), "n1", key, Duration.ZERO, null, 1)));
+        eventually(() -> tasks.findBatch("run")
+                .filter(batch -> batch.state() == BatchState.ABANDONED)
+                .isPresent());
+        assertThat(staging.join().owner()).isNotNull();
+
+        BatchJobs.script = (own, context) -> BatchJobs.submitParts(own, 1);
+        TaskRecord retried = Transitions.retry(store.find(List.of("run")).get(0), store.now());
+        tamper(staging.join().id(), change -> BatchChange.of(inState(
+                        change.batch(), BatchState.STAGING, staging.join().owner()))
+                .withReplaced(List.of(retried)));
+
+        eventually(() -> CLOSED.size() == 1);
+    }
+
+    private static BatchRecord inState(BatchRecord batch, BatchState state, @Nullable String owner) {
+        return new BatchRecord(
+                batch.id(),
+                batch.version(),
+                state,
+                owner,
+                batch.createdAt(),
+                store.now().plus(Duration.ofDays(1)),
+                batch.details());
     }
 
     private static void tamper(String batch, UnaryOperator<BatchChange> change) {

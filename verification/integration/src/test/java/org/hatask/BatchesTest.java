@@ -227,6 +227,47 @@ class BatchesTest {
     }
 
     @Test
+    void anOuterBatchIsKeptAndRetriedForAFailedChildOfAnInnerBatch() {
+        BROKEN.addAll(List.of(10, 6));
+        String nested = tasks.batch("close", () -> tasks.submit("group", 10, 20));
+        String chain = tasks.batch("double", () -> submitParts(tasks, 3));
+        String dismissed = tasks.batch("close", () -> tasks.submit("group", 10, 1));
+        List.of(nested, chain, dismissed).forEach(id -> awaitState(id, BatchState.SUCCEEDED));
+        String inner =
+                tasks.findBatch(BatchIds.child(dismissed, 0)).orElseThrow().id();
+        manager.dismiss(BatchIds.child(inner, 0));
+
+        cluster.moveClock(Duration.ofDays(8));
+        await().atMost(LONG).pollInterval(Duration.ofSeconds(1)).until(() -> {
+            cluster.moveClock(Duration.ofHours(2));
+            return tasks.findBatch(inner).isEmpty();
+        });
+
+        BatchJobs.reset();
+        assertThat(batches.retryFailed(nested)).isPresent();
+        assertThat(batches.retryFailed(chain)).isPresent();
+        eventually(() -> CLOSED.size() == 2);
+        assertThat(CLOSED).extracting(BatchJobs.Closed::results).containsExactlyInAnyOrder(List.of(30), List.of(6));
+    }
+
+    @Test
+    void retryingAnOuterBatchReachesARunningInnerBatch() {
+        BROKEN.add(10);
+        String id = tasks.batch("close", () -> tasks.submit("group", 10, -2));
+        eventually(() -> tasks.findBatch(BatchIds.child(id, 0))
+                .filter(inner -> inner.failed() == 1)
+                .isPresent());
+
+        BROKEN.clear();
+        batches.retryFailed(id);
+        eventually(() -> STARTED.size() == 3);
+        BatchJobs.gate.complete(null);
+
+        awaitState(id, BatchState.SUCCEEDED);
+        assertThat(CLOSED).singleElement().extracting(BatchJobs.Closed::results).isEqualTo(List.of(8));
+    }
+
+    @Test
     void aRetriedChildLeadsToAnotherRound() {
         BROKEN.addAll(List.of(1, 2));
         String id = tasks.batch("close", () -> submitParts(tasks, 1, 2, 3));

@@ -64,11 +64,22 @@ final class Batch {
     /** The numbers of used indexes, of chunks and of children. */
     record Size(int indexes, int chunks, int children) {}
 
-    /** @param settled whether all children had finished at the last count, and none was released or retried since */
-    record Window(int total, int succeeded, int failed, int cancelled, boolean settled) {
+    /**
+     * @param settled whether all children had finished at the last count, and none was released or retried since
+     * @param hasUnresolvedInner whether an inner batch was {@linkplain Batch#unresolved unresolved} at the last count
+     */
+    record Window(int total, int succeeded, int failed, int cancelled, boolean settled, boolean hasUnresolvedInner) {
 
         Window unsettled(int added) {
-            return new Window(total + added, succeeded, failed, cancelled, false);
+            return new Window(total + added, succeeded, failed, cancelled, false, hasUnresolvedInner);
+        }
+
+        boolean hasFinishedChildren() {
+            return succeeded + failed + cancelled > 0;
+        }
+
+        boolean hasFailures() {
+            return failed > 0 || hasUnresolvedInner;
         }
     }
 
@@ -116,6 +127,9 @@ final class Batch {
 
     /** Whether this batch was reopened, and the outer batch may not be reopened yet. */
     boolean reopensOuter;
+
+    /** Whether this batch has finished with an unresolved failure at any depth, whose retry would reopen the outer batch. */
+    boolean unresolved;
 
     Instant changedAt = Instant.EPOCH;
 
@@ -199,15 +213,18 @@ final class Batch {
                 .toList();
     }
 
-    /** Returns the {@linkplain BatchRecord#owner owner} of the batches whose parents are in a window of another batch. */
-    static String ownerOf(String outer, int window) {
-        return outer + "/" + window;
+    /**
+     * Returns the {@linkplain BatchRecord#owner owner} of the batches whose parents are in a window of another batch. The {@link
+     * #unresolved} batches have their own owner, so that a count finds them.
+     */
+    static String ownerOf(String outer, int window, boolean unresolved) {
+        return outer + "/" + window + (unresolved ? "/unresolved" : "");
     }
 
     private @Nullable String owner() {
         OptionalInt index = parent.taskId() == null ? OptionalInt.empty() : BatchIds.indexOf(parent.taskId());
         if (index.isPresent()) {
-            return ownerOf(outer().orElseThrow(), index.getAsInt() / WINDOW);
+            return ownerOf(outer().orElseThrow(), index.getAsInt() / WINDOW, unresolved);
         }
         // A finished batch leaves its schedule, so that the count for a schedule stays small.
         return state.isFinished() ? null : parent.schedule();
@@ -218,11 +235,17 @@ final class Batch {
         return state == BatchState.STAGING || state == BatchState.ABANDONED;
     }
 
+    /** Returns whether the batch is released and not cancelled. */
+    boolean allowsRetry() {
+        return !isUnreleased() && state != BatchState.CANCELLING && state != BatchState.CANCELLED;
+    }
+
     void moveTo(BatchState next, Instant now) {
         if (next != state) {
             reopensOuter |=
                     state.isFinished() && !next.isFinished() && next != BatchState.STAGING && outer().isPresent();
             state = next;
+            unresolved = false;
             startedAt = next == BatchState.RELEASING ? now : startedAt;
             endedAt = next.isFinished() ? now : null;
         }
@@ -236,7 +259,7 @@ final class Batch {
     /** Marks the window of this index for another count, and adds to its children. */
     void unsettle(int index, int added) {
         while (windows.size() <= index / WINDOW) {
-            windows.add(new Window(0, 0, 0, 0, true));
+            windows.add(new Window(0, 0, 0, 0, true, false));
         }
         windows.set(index / WINDOW, windows.get(index / WINDOW).unsettled(added));
     }

@@ -181,6 +181,9 @@ final class BatchSteps {
             return true;
         }
         if (batch.sweep != null) {
+            if (batch.sweep != Batch.Sweep.DELETE && batch.cursor > 0) {
+                countOncePerSecond(batch, now);
+            }
             switch (batch.sweep) {
                 case CANCEL -> cancelPage(batch, now);
                 case RETRY -> retryPage(batch, now);
@@ -194,7 +197,10 @@ final class BatchSteps {
             case STAGING, ABANDONED -> batch.moveTo(stateOfParent(batch, now), now);
             case RELEASING -> hasMore = release(batch, now);
             case RUNNING -> hasMore = complete(batch, now);
-            case COMPLETING -> batch.moveTo(stateOfThen(batch), now);
+            case COMPLETING -> {
+                batch.moveTo(stateOfThen(batch), now);
+                batch.unresolved = batch.state.isFinished() && batch.allowsRetry() && hasUnresolvedFailure(batch);
+            }
             case CANCELLING -> hasMore = finishCancelling(batch, now);
             default -> {}
         }
@@ -274,8 +280,8 @@ final class BatchSteps {
                     .flatMap(id -> Batch.find(store, id))
                     .ifPresent(outer -> batch.parent = batch.parent.withTimeOf(outer.parent));
         }
-        if (batch.chunksDone > 0 && now.getEpochSecond() != batch.changedAt.getEpochSecond()) {
-            count(batch, now); // Shows the progress during a long release, once a second.
+        if (batch.chunksDone > 0) {
+            countOncePerSecond(batch, now);
         }
         if (batch.chunksDone < batch.size.chunks()) {
             int number = batch.chunksDone++;
@@ -298,6 +304,13 @@ final class BatchSteps {
 
     // Completion
 
+    /** Shows the progress during a long release or sweep. Must precede the changes of the step, which the count cannot see. */
+    private void countOncePerSecond(Batch batch, Instant now) {
+        if (now.getEpochSecond() != batch.changedAt.getEpochSecond()) {
+            count(batch, now);
+        }
+    }
+
     /**
      * Counts some windows that are not settled. Children mostly run in the order of their indexes, so the count stops at a window without
      * finished children. One further window is counted in turn. Returns whether a window has become settled.
@@ -309,8 +322,10 @@ final class BatchSteps {
         int counted = 0;
         boolean hasFinishedChildren = true;
         while (hasFinishedChildren && counted < Math.min(unsettled.length, WINDOWS_PER_STEP)) {
-            Batch.Window window = countWindow(batch, unsettled[counted++]);
-            hasFinishedChildren = window.succeeded() + window.failed() + window.cancelled() > 0;
+            int number = unsettled[counted++];
+            // After a retry, the next windows may also have lost their finished children.
+            boolean hadFinishedChildren = batch.windows.get(number).hasFinishedChildren();
+            hasFinishedChildren = countWindow(batch, number).hasFinishedChildren() || hadFinishedChildren;
         }
         if (counted < unsettled.length) {
             countWindow(batch, unsettled[counted + Math.floorMod(now.getEpochSecond(), unsettled.length - counted)]);
@@ -326,8 +341,12 @@ final class BatchSteps {
         int cancelled = children.cancelled();
         int failed = Math.max(0, total - children.open() - succeeded - cancelled);
         boolean settled = children.open() == 0;
-        for (Map.Entry<BatchState, Integer> inner :
-                store.countBatches(Batch.ownerOf(batch.id(), number)).entrySet()) {
+        // A batch that finishes between these two counts is seen twice, which leaves the window unsettled.
+        List<Map.Entry<BatchState, Integer>> counts =
+                new ArrayList<>(countInner(batch, number, false).entrySet());
+        boolean hasUnresolvedInner =
+                counts.addAll(countInner(batch, number, true).entrySet());
+        for (Map.Entry<BatchState, Integer> inner : counts) {
             BatchState state = inner.getKey();
             if (state != BatchState.SUCCEEDED && state != BatchState.ABANDONED) {
                 // The parent of a STAGING batch usually still runs, and is then not counted as succeeded.
@@ -338,9 +357,26 @@ final class BatchSteps {
                 settled &= state.isFinished();
             }
         }
-        Batch.Window window = new Batch.Window(total, succeeded, failed, cancelled, settled);
+        Batch.Window window = new Batch.Window(total, succeeded, failed, cancelled, settled, hasUnresolvedInner);
         batch.windows.set(number, window);
         return window;
+    }
+
+    private Map<BatchState, Integer> countInner(Batch batch, int window, boolean unresolved) {
+        return store.countBatches(Batch.ownerOf(batch.id(), window, unresolved));
+    }
+
+    /** Returns whether an inner batch of the window is unresolved or unfinished. A retry makes the former the latter. */
+    private boolean hasPendingInner(Batch batch, int window) {
+        return !countInner(batch, window, true).isEmpty()
+                || countInner(batch, window, false).keySet().stream().anyMatch(state -> !state.isFinished());
+    }
+
+    /** Returns whether the {@code then} task is the parent of a batch that is unresolved or unfinished. */
+    private boolean hasPendingChain(Batch batch) {
+        return batch.round > 0
+                && innerBatches(List.of(batch.thenId())).stream()
+                        .anyMatch(chained -> chained.unresolved || !chained.state.isFinished());
     }
 
     private ChildCounts countChildren(Batch batch, int window) {
@@ -424,8 +460,17 @@ final class BatchSteps {
         return hasSettled;
     }
 
+    /** Returns whether a retry may find a failed task at any depth. The failures of an unfinished inner batch are not known here. */
+    boolean mayHaveFailures(Batch batch) {
+        return batch.state == BatchState.FAILED
+                || batch.windows.stream().anyMatch(Batch.Window::hasFailures)
+                || hasPendingChain(batch)
+                || IntStream.range(0, batch.windows.size())
+                        .anyMatch(window -> !batch.windows.get(window).settled() && hasPendingInner(batch, window));
+    }
+
     private void retryPage(Batch batch, Instant now) {
-        List<String> ids = nextPage(batch, window -> !window.settled() || window.failed() > 0);
+        List<String> ids = nextPage(batch, window -> !window.settled() || window.hasFailures());
         if (batch.sweep == null && batch.state == BatchState.RUNNING) {
             return; // A retried child leads to a new round, so the then task of the earlier round is not retried.
         }
@@ -437,17 +482,23 @@ final class BatchSteps {
         batch.writes.replaced().forEach(task -> batch.reopen(task.id(), now));
         for (Batch inner : innerBatches(ids)) {
             // An inner batch with reopensOuter was restarted by a step of this batch that was not stored.
-            if (inner.state == BatchState.FAILED || inner.reopensOuter) {
+            if (inner.reopensOuter || needsRetry(inner)) {
                 change(inner.id(), current -> retryInner(current, now));
                 batch.reopen(Objects.requireNonNull(inner.parent.taskId()), now);
             }
         }
     }
 
-    /** The inner batch leaves FAILED at once. Otherwise the outer batch would run its {@code then} task with the old failure. */
-    private static void retryInner(Batch inner, Instant now) {
-        if (inner.state == BatchState.FAILED) {
-            inner.moveTo(BatchState.COMPLETING, now);
+    private boolean needsRetry(Batch inner) {
+        return inner.state.isFinished()
+                ? inner.state == BatchState.FAILED || inner.unresolved
+                : inner.allowsRetry() && mayHaveFailures(inner);
+    }
+
+    /** The inner batch is reopened at once. Otherwise the outer batch would run its {@code then} task with the old failure. */
+    private void retryInner(Batch inner, Instant now) {
+        if (needsRetry(inner)) {
+            inner.moveTo(inner.state.isFinished() ? BatchState.COMPLETING : inner.state, now);
             inner.startSweep(Batch.Sweep.RETRY);
         }
     }
@@ -482,7 +533,7 @@ final class BatchSteps {
 
     // Retention
 
-    /** Returns whether a finished batch may still be retried or read. */
+    /** Returns whether a finished batch may still be retried or read. Updates {@link Batch#unresolved} for the outer batch. */
     private boolean isNeeded(Batch batch) {
         if (batch.state == BatchState.ABANDONED) {
             // A retry of the parent continues after its checkpoint, and keeps the children before the checkpoint.
@@ -493,10 +544,24 @@ final class BatchSteps {
                             && isInRun(parent, batch))
                     .isPresent();
         }
-        return batch.outer()
-                        .flatMap(id -> Batch.find(store, id))
-                        .filter(outer -> outer.sweep != Batch.Sweep.DELETE)
-                        .isPresent()
+        Optional<Batch> outer =
+                batch.outer().flatMap(id -> Batch.find(store, id)).filter(found -> found.sweep != Batch.Sweep.DELETE);
+        if (outer.isEmpty()) {
+            return hasUnresolvedFailure(batch);
+        }
+        // An unfinished outer batch still counts, and could miss a batch that changes its owner.
+        if (batch.unresolved && outer.get().state.isFinished()) {
+            batch.unresolved = hasUnresolvedFailure(batch);
+        }
+        return true;
+    }
+
+    /** Reads only this batch and the next level, because each inner batch stores the answer for the levels below. */
+    private boolean hasUnresolvedFailure(Batch batch) {
+        return hasPendingChain(batch)
+                || IntStream.range(0, batch.windows.size())
+                        .anyMatch(window ->
+                                batch.windows.get(window).hasUnresolvedInner() && hasPendingInner(batch, window))
                 || batch.round > 0
                         && summary(batch.thenId())
                                 .filter(then ->

@@ -209,18 +209,19 @@ public final class Batches {
     }
 
     /**
-     * Starts to retry the failed and parked children, or the {@code then} task if only that has failed. Any node continues the retries.
+     * Starts to retry the failed and parked children, or the {@code then} task if only that has failed, also in inner batches.
+     * Any node continues the retries.
      *
      * @return empty if there is no such batch
      * @throws IllegalStateException if the batch has no failure, or is cancelled or not released; the message gives the reason
      */
     public Optional<BatchStatus> retryFailed(String id) {
         return command(id, batch -> {
-            if (batch.isUnreleased() || batch.state == BatchState.CANCELLING || batch.state == BatchState.CANCELLED) {
+            if (!batch.allowsRetry()) {
                 throw new IllegalStateException("Batch " + id + " is not retried, because it is " + batch.state + "."
                         + (batch.state == BatchState.ABANDONED ? " Retry its parent." : ""));
             }
-            if (batch.state != BatchState.FAILED && batch.sum(Batch.Window::failed) == 0) {
+            if (!steps.mayHaveFailures(batch)) {
                 throw new IllegalStateException("Batch " + id + " is not retried, because it has no failed parts.");
             }
             batch.startSweep(Batch.Sweep.RETRY);

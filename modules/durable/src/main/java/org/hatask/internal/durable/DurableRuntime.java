@@ -83,6 +83,7 @@ final class DurableRuntime {
                         : reservedHandlers.replace(before, after);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         Successors successors = new Successors(reservedStore, settings.pollInterval());
+        CancellingBatches cancelling = new CancellingBatches(reservedStore, System::nanoTime);
         worker = new TaskWorker(
                 reservedStore,
                 reservedWriter,
@@ -90,10 +91,15 @@ final class DurableRuntime {
                 settings,
                 dependencies,
                 limits,
-                task -> task.flow().predecessor() != null
-                        ? successors.replacementStep(task)
-                        : Optional.ofNullable(batches.replacementStep(task))
-                                .orElseGet(() -> schedules.replacementStep(task)),
+                task -> {
+                    if (cancelling.contains(task.id())) {
+                        return record -> Transitions.skipRun(record, store.now());
+                    }
+                    return task.flow().predecessor() != null
+                            ? successors.replacementStep(task)
+                            : Optional.ofNullable(batches.replacementStep(task))
+                                    .orElseGet(() -> schedules.replacementStep(task));
+                },
                 batches::readResult,
                 System::nanoTime,
                 onWritten);

@@ -300,7 +300,9 @@ public final class Transitions {
         return task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT;
     }
 
-    /** Skips a run that was missed: LEASED or RUNNING → PENDING, or CANCELLED if the schedule was removed. Called by the worker. */
+    /**
+     * Skips a missed run, or a task of a cancelled batch: LEASED or RUNNING → CANCELLED, or PENDING for a schedule. Called by the worker.
+     */
     public static TaskRecord skipRun(TaskRecord task, Instant now) {
         requireState(task, TaskState.LEASED, TaskState.RUNNING);
         return edit(task, draft -> {

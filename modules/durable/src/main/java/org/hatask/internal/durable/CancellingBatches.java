@@ -1,0 +1,68 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.hatask.BatchState;
+import org.hatask.spi.BatchIds;
+import org.hatask.spi.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the worker which tasks must not start, because the cancellation of their batch has not reached them yet. A batch is read about
+ * once a second while its tasks start on this node. Thread-safe.
+ */
+final class CancellingBatches {
+
+    private static final Duration MAX_AGE = Duration.ofSeconds(1);
+
+    /** Limits the reads for one task, also if corrupt records form a cycle. */
+    private static final int MAX_DEPTH = 100;
+
+    private record Seen(boolean isCancelling, @Nullable String outer) {}
+
+    /** What was read since a time. All entries expire together, so that finished batches need no removal. */
+    private record Cache(long since, Map<String, Seen> batches) {}
+
+    private final TaskStore store;
+    private final LongSupplier nanoTime;
+    private volatile Cache cache;
+
+    CancellingBatches(TaskStore store, LongSupplier nanoTime) {
+        this.store = store;
+        this.nanoTime = nanoTime;
+        cache = new Cache(nanoTime.getAsLong(), new ConcurrentHashMap<>());
+    }
+
+    /** Returns whether the batch of this task, or a batch that encloses that batch, is being cancelled. */
+    boolean contains(String taskId) {
+        String id = BatchIds.batchOf(taskId).orElse(null);
+        for (int depth = 0; id != null && depth < MAX_DEPTH; depth++) {
+            Seen seen = lookUp(id);
+            if (seen.isCancelling()) {
+                return true;
+            }
+            id = seen.outer();
+        }
+        return false;
+    }
+
+    private Seen lookUp(String id) {
+        long now = nanoTime.getAsLong();
+        Cache current = cache;
+        if (now - current.since() >= MAX_AGE.toNanos()) {
+            current = new Cache(now, new ConcurrentHashMap<>());
+            cache = current;
+        }
+        return current.batches().computeIfAbsent(id, this::read);
+    }
+
+    private Seen read(String id) {
+        Optional<Batch> batch = Batch.find(store, id);
+        return new Seen(
+                batch.filter(found -> found.state == BatchState.CANCELLING).isPresent(),
+                batch.flatMap(Batch::outer).orElse(null));
+    }
+}
