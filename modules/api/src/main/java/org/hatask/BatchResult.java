@@ -61,7 +61,7 @@ public interface BatchResult {
 
     /**
      * Returns the children in the order of their submission. A child whose record cannot be read is left out. The stream throws
-     * {@link HaException} if a result cannot be deserialized, or if the record of a child that counts as succeeded is missing.
+     * {@link HaException} if the record of a child that counts as succeeded is missing.
      */
     Stream<Part> parts();
 
@@ -71,7 +71,8 @@ public interface BatchResult {
     }
 
     /**
-     * Returns the results of the {@link #parts()} that have succeeded, except null results.
+     * Returns the results of the {@link #parts()} that have succeeded, except null results. If this node lacks the task of a child, or
+     * declares another result type, the result is deserialized as {@code type}. That needs the exact class, without type parameters.
      *
      * @param type the result type, or a wrapper class for a primitive type; the stream throws {@link ClassCastException} for another result
      */
@@ -87,7 +88,7 @@ public interface BatchResult {
      * @param arguments the arguments of the child; empty if this node cannot deserialize them
      * @param state the state of the child
      * @param result the result; null unless the child has succeeded and returned a value
-     * @param error a description of why the child has failed or was parked, or null
+     * @param error a description of why the child has failed or was parked, or why its result cannot be deserialized; otherwise null
      */
     record Part(
             String id,
@@ -100,6 +101,19 @@ public interface BatchResult {
         /** Copies the arguments. */
         public Part {
             arguments = Collections.unmodifiableList(new ArrayList<@Nullable Object>(arguments));
+        }
+
+        /**
+         * Returns the result, which is null unless the child has succeeded and returned a value.
+         *
+         * @throws TaskResultException if this node cannot deserialize the result
+         */
+        @Override
+        public @Nullable Object result() {
+            if (state == TaskState.SUCCEEDED && result == null && error != null) {
+                throw new TaskResultException(error, task, id, null, null);
+            }
+            return result;
         }
 
         /** Creates a child that has succeeded, for a unit test. */

@@ -2,6 +2,8 @@ package org.hatask;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import org.hatask.spi.BatchIds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,14 @@ public record FailedTask(
         @Nullable String node,
         @Nullable Instant scheduledTime,
         Instant failedAt) {
+
+    /**
+     * Returns the id for {@link HaTasks#findBatch} if the failed task is a child or the {@code then} task of a batch. The
+     * {@link #arguments()} do not contain the {@link BatchResult} of a {@code then} task.
+     */
+    public Optional<String> batchId() {
+        return BatchIds.batchOf(id);
+    }
 
     /** Classifies a failure. */
     public enum Reason {

@@ -64,6 +64,10 @@ public interface HaTasks {
      * {@code submissions} has returned and, in an open transaction, only if that commits. If {@code submissions} throws, no child starts.
      * Needs the {@code jdbc} or {@code memory} task store.
      *
+     * <p>To use several threads, let them call {@link #prepare}, and pass the results to {@link #submitAll} on the current thread. A
+     * submission in a parallel stream throws {@link IllegalStateException}. Each call creates a new batch, so a task that may run again
+     * should declare {@link HaTask#then()} instead.
+     *
      * <p>A child cannot have an idempotency key, and its result cannot be awaited inside {@code submissions}. Its delay and its time to
      * live count from its release.
      *
@@ -133,6 +137,7 @@ public interface HaTasks {
      * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.
      *
      * @return false if the task does not exist, has succeeded, was cancelled before, or its failure was dismissed
+     * @throws IllegalStateException if the task is a child that its {@linkplain #batch batch} has not released yet
      */
     boolean cancel(String taskId);
 }

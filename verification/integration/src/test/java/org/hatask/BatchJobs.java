@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Declares the tasks of the batch tests. Each parent runs a script that the test has set. */
@@ -102,6 +103,21 @@ class BatchJobs {
             gate.get();
         }
         return CompletableFuture.completedFuture(unlessBroken(number));
+    }
+
+    /** A task that only some nodes have. */
+    @ConditionalOnProperty("added")
+    static class Added {
+
+        @HaTask(name = "added", delivery = DURABLE)
+        public CompletableFuture<Long> added() {
+            return CompletableFuture.completedFuture(7L);
+        }
+    }
+
+    @HaTask(name = "collect", delivery = DURABLE)
+    public void collect(BatchResult batch) throws Exception {
+        script.run(tasks.getObject(), TaskContext.current());
     }
 
     @HaTask(name = "lookup")

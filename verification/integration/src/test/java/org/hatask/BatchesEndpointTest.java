@@ -102,6 +102,17 @@ class BatchesEndpointTest {
     }
 
     @Test
+    void anUnreleasedChildIsExplained() {
+        HaTasks tasks = nodes.bean("n1", HaTasks.class);
+        String id = tasks.batch("books.close", () -> {
+            String child = tasks.submit("books.settle", "a").id();
+            await().untilAsserted(() -> assertThat(endpoint.post("/durable", command("cancel", child), 409))
+                    .contains("not released"));
+        });
+        awaitState(id, "SUCCEEDED");
+    }
+
+    @Test
     void theFailedPartsOfOneBatchAreShownWithoutArgumentsAndRetried() throws Exception {
         BROKEN.addAll(List.of("secret", "other"));
         String other = submit("other");

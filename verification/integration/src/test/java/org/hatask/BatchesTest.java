@@ -12,6 +12,8 @@ import static org.hatask.BatchJobs.submitParts;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.TaskManager;
@@ -30,7 +32,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 /** Tests batches on two nodes with default settings. */
 @HaClusterTest(
         nodes = 2,
-        classes = {EngineAlone.Application.class, BatchJobs.class})
+        classes = {EngineAlone.Application.class, BatchJobs.class, BatchJobs.Added.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(300)
@@ -172,6 +174,70 @@ class BatchesTest {
     }
 
     @Test
+    void threadsOfATaskSubmitTheChildrenOfItsCallOfBatch() {
+        BatchJobs.script = (own, context) -> own.batch("close", () -> {
+            FutureTask<DurableTask> child =
+                    new FutureTask<>(() -> TaskContext.callWith(context, () -> own.submit("part", 1, "")));
+            CompletableFuture.runAsync(child, work -> new Thread(work).start()).join();
+        });
+
+        tasks.batch("collect", () -> {});
+
+        eventually(() -> !CLOSED.isEmpty());
+        assertThat(CLOSED.get(0).results()).containsExactly(1);
+    }
+
+    @Test
+    void threadsWithoutContextAreReportedAndNeverAdopted(CapturedOutput output) {
+        String id = tasks.batch("close", () -> {
+            CompletableFuture.runAsync(() -> submitParts(tasks, 9), work -> new Thread(work).start())
+                    .join();
+            tasks.submitAll(IntStream.of(1, 2)
+                    .parallel()
+                    .mapToObj(i -> tasks.prepare("part", i, ""))
+                    .toList());
+        });
+
+        assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(2);
+        assertThat(output).contains("probably by a call of HaTasks.batch in org.hatask.BatchesTest");
+        eventually(() -> STARTED.contains(9));
+    }
+
+    @Test
+    void threadsOfAParallelStreamFailTheBatchUnlessTheyHaveTheContext() {
+        assertThatThrownBy(() ->
+                        tasks.batch("close", () -> IntStream.of(1).parallel().forEach(i -> submitParts(tasks, i))))
+                .hasMessageContaining("parallel stream");
+
+        assertThat(run((own, context) -> IntStream.of(1, 2).parallel().forEach(i -> new FutureTask<>(
+                                () -> TaskContext.callWith(context, () -> own.submit("part", i, "")))
+                        .run())))
+                .containsExactlyInAnyOrder(1, 2);
+    }
+
+    @Test
+    void aNodeWithoutTheTaskOfAChildReadsItsResult() {
+        HaTasks newer = cluster.add("n3", "added=true").bean(HaTasks.class);
+        String id = newer.batch("close", () -> {
+            newer.submit("added");
+            newer.prepare("part", 1, "").startAfter(Duration.ofDays(100)).submit();
+        });
+        eventually(() -> tasks.findBatch(id).orElseThrow().succeeded() == 1);
+
+        cluster.stop("n3");
+        tasks.cancel(BatchIds.child(id, 1));
+
+        awaitState(id, BatchState.SUCCEEDED);
+        BatchJobs.Closed closed = CLOSED.get(0);
+        assertThat(closed.batch().results(Long.class)).containsExactly(7L);
+        assertThat(closed.parts())
+                .extracting(BatchResult.Part::state)
+                .containsExactly(TaskState.SUCCEEDED, TaskState.CANCELLED);
+        assertThatThrownBy(closed.parts().get(0)::result).isInstanceOf(TaskResultException.class);
+        assertThatThrownBy(() -> closed.batch().results(Object.class).toList()).hasMessageContaining("exact class");
+    }
+
+    @Test
     void mistakesInAParentFailAtOnce() {
         BatchJobs jobs = cluster.node("n1").bean(BatchJobs.class);
         String id = tasks.batch("close", () -> {
@@ -181,10 +247,12 @@ class BatchesTest {
                     .isCompletedExceptionally();
             assertThatThrownBy(tasks.prepare("part", 3, "").idempotencyKey("k")::submit)
                     .hasMessageContaining("Remove the key");
+            assertThatThrownBy(() -> tasks.cancel(tasks.submit("part", 4, "").id()))
+                    .hasMessageContaining("not released");
             assertThatThrownBy(() -> tasks.batch("close", () -> {})).hasMessageContaining("nested batch");
         });
 
-        assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(2);
+        assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(3);
         assertThatThrownBy(() -> tasks.batch("part", () -> {})).hasMessageContaining("parameter of type BatchResult");
     }
 

@@ -447,6 +447,10 @@ public final class DurableTaskOperations {
     }
 
     private Object cancelOrRetryOne(String by, String verb, String id) {
+        Optional<String> unreleased = manager.explainUnreleased(id);
+        if (unreleased.isPresent()) {
+            return errorResponse(409, unreleased.get());
+        }
         Optional<TaskRecord> before = manager.find(id);
         if (before.isEmpty()) {
             return errorResponse(404, "There is no task with this id.");

@@ -46,6 +46,16 @@ public interface ArgumentCodec {
     Object readResult(TaskDefinition task, byte[] json);
 
     /**
+     * Deserializes a result of a task that this node lacks, or declares with another result type.
+     *
+     * @param reader the task that needs the result; its allowed classes apply, together with those that {@code type} declares
+     * @throws org.hatask.TaskResultException if the result was lost or does not match the type
+     */
+    default @Nullable Object readResultAs(TaskDefinition reader, byte[] json, Class<?> type) {
+        return readResult(reader, json);
+    }
+
+    /**
      * Serializes a checkpoint, which is the value that a durable task saves so that its next attempt can resume.
      *
      * @throws CodecException if the value is not serializable

@@ -169,6 +169,18 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public @Nullable Object readResult(TaskDefinition task, byte[] json) {
+        return readResult(task, json, isVoid(task) ? null : formats(task).result());
+    }
+
+    @Override
+    public @Nullable Object readResultAs(TaskDefinition reader, byte[] json, Class<?> type) {
+        return readResult(
+                reader,
+                json,
+                format.values(Map.of("result", type), reader.method().getDeclaringClass(), signature(reader)));
+    }
+
+    private static @Nullable Object readResult(TaskDefinition task, byte[] json, StateFormat.@Nullable Values result) {
         if (json.length == 0) {
             return null;
         }
@@ -176,7 +188,7 @@ public final class StateCodec implements ArgumentCodec {
             throw new TaskResultException(readLostMessage(json), task.name(), null, null, null);
         }
         try {
-            return isVoid(task) ? null : formats(task).result().read(json, null)[0];
+            return result == null ? null : result.read(json, null)[0];
         } catch (ValueCodecException e) {
             throw new TaskResultException(
                     "Task " + task

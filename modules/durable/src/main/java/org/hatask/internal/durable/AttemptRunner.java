@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -74,7 +75,7 @@ final class AttemptRunner {
     private final ArgumentCodec codec;
     private final TaskRegistry registry;
     private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
-    private final Function<String, BatchResult> batchResults;
+    private final BiFunction<TaskDefinition, String, BatchResult> batchResults;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
     private final Consumer<TaskRecord> onWritten;
@@ -117,7 +118,7 @@ final class AttemptRunner {
             ClaimedTasks claimedTasks,
             TaskManager.DurableDependencies dependencies,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
-            Function<String, BatchResult> batchResults,
+            BiFunction<TaskDefinition, String, BatchResult> batchResults,
             Duration pollInterval,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten,
@@ -135,7 +136,8 @@ final class AttemptRunner {
         this.nanoTime = nanoTime;
         this.onWritten = onWritten;
         this.onCapacity = onCapacity;
-        this.rules = new OutcomeRules(store, codec);
+        this.rules = new OutcomeRules(
+                store, codec, registry, () -> dependencies.cluster().view().members());
         this.startWriter = new ChangeWriter(store, writer, "ha-durable-starts");
         this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
     }
@@ -292,7 +294,7 @@ final class AttemptRunner {
 
     private @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
         if (Batches.isThenTask(record)) {
-            return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(json)};
+            return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(task, json)};
         }
         return FailureSnapshot.isSnapshot(task, json)
                 ? new Object[] {FailureSnapshot.read(json, registry, codec)}

@@ -1,9 +1,11 @@
 package org.hatask.internal.durable;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountedCompleter;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -28,6 +30,9 @@ final class BatchParents implements Children.Factory {
     private static final Logger log = LoggerFactory.getLogger(BatchParents.class);
     private static final StackWalker STACK = StackWalker.getInstance(
             Set.of(StackWalker.Option.RETAIN_CLASS_REFERENCE, StackWalker.Option.SHOW_HIDDEN_FRAMES));
+    private static final String REMEDY =
+            "Let the threads call HaTasks.prepare, and pass the results to HaTasks.submitAll on the thread of the batch."
+                    + " In a task, the threads can also submit inside TaskContext.callWith(…)";
 
     private final TaskStore store;
     private final TaskManager.DurableDependencies dependencies;
@@ -37,6 +42,16 @@ final class BatchParents implements Children.Factory {
 
     /** The staging of the call of {@link HaTasks#batch} on the current thread. */
     private final ThreadLocal<@Nullable BatchStaging> block = new ThreadLocal<>();
+
+    /** The calls of {@link HaTasks#batch} that are running their submissions. */
+    private final Set<Block> blocks = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param host the top-level class that contains the submissions
+     * @param attempt the context of the task that has made the call, or null
+     */
+    private record Block(
+            BatchStaging staging, Class<?> host, @Nullable TaskContext attempt) {}
 
     /** @param wake requests a check of the batch with this id */
     BatchParents(TaskStore store, TaskManager.DurableDependencies dependencies, Consumer<String> wake) {
@@ -100,7 +115,7 @@ final class BatchParents implements Children.Factory {
 
     /** Implements {@link HaTasks#batch}. Only the commit marker joins the transaction, so a batch of any size adds one insert to it. */
     String submit(String newId, String then, Runnable submissions) {
-        BatchStaging enclosing = current();
+        BatchStaging enclosing = bound();
         if (enclosing != null) {
             throw new IllegalStateException(
                     "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
@@ -109,6 +124,12 @@ final class BatchParents implements Children.Factory {
         String id = Batch.idFor(newId);
         BatchStaging staging =
                 start(emptyPosition(id), new Batch.Parent(null, null, 1, incarnation(), null, null), then, () -> true);
+        // The context of a @MasterOnly bean is shared by unrelated threads.
+        TaskContext attempt = TaskContext.find()
+                .filter(context -> context.masterOnlyClass().isEmpty())
+                .orElse(null);
+        Block running = new Block(staging, submissions.getClass().getNestHost(), attempt);
+        blocks.add(running);
         block.set(staging);
         try {
             submissions.run();
@@ -128,12 +149,27 @@ final class BatchParents implements Children.Factory {
             throw e;
         } finally {
             block.remove();
+            blocks.remove(running);
         }
     }
 
     /** Returns the staging that receives the submissions of the current thread, or null. */
     @Nullable
     BatchStaging current() {
+        BatchStaging bound = bound();
+        if (bound != null || blocks.isEmpty()) {
+            return bound;
+        }
+        TaskContext context = TaskContext.find().orElse(null);
+        List<Block> ofAttempt = blocks.stream()
+                .filter(each -> context != null && context.equals(each.attempt()))
+                .toList();
+        return ofAttempt.size() == 1 && lambdaHosts().contains(ofAttempt.get(0).host())
+                ? ofAttempt.get(0).staging()
+                : null;
+    }
+
+    private @Nullable BatchStaging bound() {
         BatchStaging inBlock = block.get();
         return inBlock == null && Children.current() instanceof BatchStaging inTask ? inTask : inBlock;
     }
@@ -141,7 +177,7 @@ final class BatchParents implements Children.Factory {
     /** Returns whether the parent of a batch, which is not a stored task, may still be running. */
     boolean mayBeRunning(Batch batch, Instant now) {
         if (batch.parent.incarnation().equals(incarnation())) {
-            return active.stream().anyMatch(staging -> staging.id().equals(batch.id()));
+            return isCollecting(batch.id());
         }
         return now.isBefore(batch.changedAt.plusSeconds(10))
                 || dependencies.cluster().view().members().stream()
@@ -161,27 +197,63 @@ final class BatchParents implements Children.Factory {
         }
     }
 
-    /** Logs once if a lambda of a running parent's class submits a task on a thread without a context, as in a parallel stream. */
+    /** Returns whether this node is collecting the children of the batch, which may not be stored yet. */
+    boolean isCollecting(String batchId) {
+        return active.stream().anyMatch(staging -> staging.id().equals(batchId));
+    }
+
+    /**
+     * Throws if a child is submitted by a parallel stream that passes no context on. The stream also runs elements on the thread that
+     * has started it. Only that thread certainly belongs to the batch, and its exception fails the whole batch.
+     */
+    static void rejectParallelStream(BatchStaging staging) {
+        boolean isParallel = STACK.walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
+                .dropWhile(type -> type == BatchParents.class)
+                .takeWhile(type -> type != BatchParents.class && type != TaskContext.class)
+                .anyMatch(type -> CountedCompleter.class.isAssignableFrom(type)
+                        && type.getPackageName().equals("java.util.stream")));
+        if (isParallel) {
+            throw new IllegalStateException(
+                    "The task is not submitted, because a parallel stream submits the children of batch " + staging.id()
+                            + ". The tasks of its other threads are not children, and may have started. " + REMEDY
+                            + ".");
+        }
+    }
+
+    /** Logs once if a task outside of any batch is submitted by a lambda of a class that is collecting children. */
     void checkSubmissionWithoutBatch(TaskDefinition submitted) {
-        if (active.isEmpty() || TaskContext.find().isPresent()) {
+        if (active.isEmpty()) {
             return;
         }
-        Set<Class<?>> lambdaHosts = STACK.walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
-                .filter(Class::isHidden)
-                .map(Class::getNestHost)
-                .collect(Collectors.toSet()));
-        active.stream()
+        TaskContext context = TaskContext.find()
+                .filter(found -> found.masterOnlyClass().isEmpty())
+                .orElse(null);
+        Set<Class<?>> hosts = context == null ? lambdaHosts() : Set.of();
+        Stream<String> tasks = active.stream()
                 .flatMap(staging -> Stream.ofNullable(staging.parent().name()))
                 .flatMap(name -> dependencies.registry().get().find(name).stream())
                 .filter(parent ->
-                        lambdaHosts.contains(parent.method().getDeclaringClass().getNestHost()))
+                        hosts.contains(parent.method().getDeclaringClass().getNestHost()))
+                .map(parent -> "the running task " + parent);
+        Stream<String> calls = blocks.stream()
+                .filter(each -> hosts.contains(each.host()) || context != null && context.equals(each.attempt()))
+                .map(each -> "a call of HaTasks.batch in " + each.host().getName());
+        Stream.concat(tasks, calls)
                 .filter(parent -> warned.add(parent + " submits " + submitted))
                 .forEach(parent -> log.warn(
-                        "Task {} is submitted on the thread {}, probably by the running task {}. That thread has no TaskContext, so the"
-                                + " task is not a child of the batch and starts at once. Submit children on the parent's thread, or"
-                                + " inside TaskContext.callWith(…)",
+                        "Task {} is submitted on the thread {}, probably by {}. That thread does not belong to the batch, so the task is"
+                                + " not a child and starts at once. {}",
                         submitted,
                         Thread.currentThread().getName(),
-                        parent));
+                        parent,
+                        REMEDY));
+    }
+
+    /** Returns the top-level classes whose lambdas are on the stack. */
+    private static Set<Class<?>> lambdaHosts() {
+        return STACK.walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
+                .filter(Class::isHidden)
+                .map(Class::getNestHost)
+                .collect(Collectors.toSet()));
     }
 }

@@ -210,9 +210,10 @@ final class BatchStaging implements Children {
         bySegment.forEach(this::cutIntoChunks);
         pending.clear();
         pendingCharacters = 0;
-        while (!tryWrite(releases)) {
-            Thread.onSpinWait();
-        }
+        boolean written;
+        do {
+            written = tryWrite(releases);
+        } while (!written);
         unwrittenChunks.clear();
     }
 

@@ -84,8 +84,8 @@ public final class Batches {
                 && BatchIds.indexOf(task.id()).isEmpty();
     }
 
-    BatchResult readResult(String argument) {
-        return new StoredBatchResult(argument, store, registry, codec);
+    BatchResult readResult(TaskDefinition then, String argument) {
+        return new StoredBatchResult(then, argument, store, registry, codec);
     }
 
     /**
@@ -172,6 +172,21 @@ public final class Batches {
 
     public Optional<BatchStatus> find(String id) {
         return mayExist(id) ? Batch.find(store, id).map(Batch::status) : Optional.empty();
+    }
+
+    /** Returns the reason why a command cannot apply to this id, if it is the id of a child that is not a task yet. */
+    public Optional<String> explainUnreleased(String taskId) {
+        return BatchIds.batchOf(taskId)
+                .filter(id ->
+                        store.supportsBatches() && BatchIds.indexOf(taskId).isPresent())
+                .filter(id -> parents.isCollecting(id)
+                        || find(id).filter(batch ->
+                                        batch.state() == BatchState.STAGING || batch.state() == BatchState.RELEASING)
+                                .isPresent())
+                .filter(id -> store.summaries(List.of(taskId)).isEmpty())
+                .map(
+                        id -> "Task " + taskId + " is not changed, because batch " + id
+                                + " has not released this child yet. Try again after the release, or cancel the batch or its parent.");
     }
 
     private boolean mayExist(String id) {

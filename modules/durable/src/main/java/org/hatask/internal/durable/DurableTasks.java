@@ -486,6 +486,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     private List<TaskRecord> stage(BatchStaging staging, List<PreparedSubmission> submissions) {
+        BatchParents.rejectParallelStream(staging);
         TaskStore store = manager.store();
         Instant now = store.now();
         return staging.add(submissions.stream()
@@ -583,7 +584,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             CompletableFuture<@Nullable T> result, TaskRecord record, Function<@Nullable Object, @Nullable T> cast) {
         try {
             switch (record.state()) {
-                case SUCCEEDED -> result.complete(cast.apply(readResult(record, registry.get(), codec)));
+                case SUCCEEDED -> result.complete(cast.apply(readResult(record)));
                 case CANCELLED ->
                     result.completeExceptionally(new CancellationException("Task " + record + " was cancelled"));
                 default -> result.completeExceptionally(toException(record));
@@ -593,12 +594,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    static @Nullable Object readResult(TaskRecord record, TaskRegistry registry, ArgumentCodec codec) {
+    private @Nullable Object readResult(TaskRecord record) {
         String json = record.result();
         try {
-            return json == null
-                    ? null
-                    : codec.readResult(definition(record, registry), json.getBytes(StandardCharsets.UTF_8));
+            return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
         } catch (TaskResultException e) {
             // The codec has neither the id of the task nor the node.
             throw new TaskResultException(
@@ -606,8 +605,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
     }
 
-    private static TaskDefinition definition(TaskRecord record, TaskRegistry registry) {
-        return registry.find(record.task())
+    private TaskDefinition definition(TaskRecord record) {
+        return registry.get()
+                .find(record.task())
                 .orElseThrow(() -> new HaException(
                         "Cannot deserialize the result of " + record + ", because this node has no task '"
                                 + record.task() + "'. Read the result on a node that has the task."));
@@ -638,13 +638,16 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         String error = failure.error();
         return error == null
                 ? new TaskException(message, record.task(), record.id(), node, TaskOutcome.RAN, null)
-                : codec.readError(definition(record, registry.get()), error.getBytes(StandardCharsets.UTF_8), node)
+                : codec.readError(definition(record), error.getBytes(StandardCharsets.UTF_8), node)
                         .error();
     }
 
     @Override
     public boolean cancel(String taskId) {
         requireArgument(taskId, "id of the task");
+        manager.explainUnreleased(taskId).ifPresent(reason -> {
+            throw new IllegalStateException(reason);
+        });
         return manager.cancel(taskId).isPresent();
     }
 }

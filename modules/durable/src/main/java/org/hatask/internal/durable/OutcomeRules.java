@@ -7,14 +7,18 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.StaleEpochException;
+import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.TaskFailure;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -39,14 +43,21 @@ final class OutcomeRules {
      */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
+    /** The delay of a {@code then} task that needs a node with the task of a child. */
+    private static final Duration HANDOVER_DELAY = Duration.ofSeconds(2);
+
     private static final String FENCED_MESSAGE =
             "The fence rejected the attempt, because the epoch of the master was stale.";
 
     private final TaskStore store;
     private final ArgumentCodec codec;
+    private final TaskRegistry registry;
+    private final Supplier<List<Node>> members;
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
-    OutcomeRules(TaskStore store, ArgumentCodec codec) {
+    OutcomeRules(TaskStore store, ArgumentCodec codec, TaskRegistry registry, Supplier<List<Node>> members) {
+        this.registry = registry;
+        this.members = members;
         this.store = store;
         this.codec = codec;
     }
@@ -73,6 +84,12 @@ final class OutcomeRules {
                 && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
             // This counts towards the poison limit, because the call may have killed the node.
             return lostStep("The node that executed a nested task call was lost.");
+        }
+        if (outcome instanceof Outcome.Failed failed && needsAnotherNode(claimed.record(), failed)) {
+            return record -> Transitions.delayRerunUntil(
+                    Transitions.markInterrupted(
+                            record, store.now(), "The node lacks the task of a child, so it cannot read the result."),
+                    store.now().plus(HANDOVER_DELAY));
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failureStep(task, failed);
@@ -106,6 +123,18 @@ final class OutcomeRules {
                         store.now(),
                         "The attempt was interrupted on node " + record.lastNode()
                                 + ", which stopped or could not renew its lease.");
+    }
+
+    /** Returns whether a {@code then} task could not read the result of a task that this node lacks and another member has. */
+    private boolean needsAnotherNode(TaskRecord record, Outcome.Failed failed) {
+        return Batches.isThenTask(record)
+                && TaskRuns.rerunsOnNodeLoss(record)
+                && failed.error() instanceof TaskResultException unreadable
+                && registry.find(unreadable.taskName()).isEmpty()
+                && members.get().stream()
+                        .anyMatch(node -> node.tasks() != null
+                                && node.tasks().containsKey(unreadable.taskName())
+                                && node.tasks().containsKey(record.task()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -20,6 +21,7 @@ import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.hatask.HaException;
+import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.internal.codec.Redactor.Part;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -50,14 +52,17 @@ final class StoredBatchResult implements BatchResult {
             @Nullable Instant scheduledTime) {}
 
     private final Counts counts;
+    private final TaskDefinition then;
     private final TaskStore store;
     private final TaskRegistry registry;
     private final ArgumentCodec codec;
 
     /** @throws CodecException if the argument is corrupt */
-    StoredBatchResult(String argument, TaskStore store, TaskRegistry registry, ArgumentCodec codec) {
+    StoredBatchResult(
+            TaskDefinition then, String argument, TaskStore store, TaskRegistry registry, ArgumentCodec codec) {
         this.counts = TaskJson.read(argument, Counts.class)
                 .orElseThrow(() -> new CodecException("The stored BatchResult is corrupt.", null));
+        this.then = then;
         this.store = store;
         this.registry = registry;
         this.codec = codec;
@@ -125,6 +130,53 @@ final class StoredBatchResult implements BatchResult {
                 : outcomes()
                         .filter(child -> child.state() != TaskState.SUCCEEDED)
                         .map(this::toPart);
+    }
+
+    @Override
+    public <T> Stream<T> results(Class<T> type) {
+        return outcomes()
+                .filter(child -> child.state() == TaskState.SUCCEEDED)
+                .flatMap(child -> Stream.ofNullable(readResult(child.last(), type)))
+                .map(type::cast);
+    }
+
+    /** Reads by the task's declaration, or else by the type. The node may run another version than the node that wrote the result. */
+    private @Nullable Object readResult(TaskRecord task, Class<?> type) {
+        String json = task.result();
+        if (json == null || json.isEmpty()) {
+            return null;
+        }
+        byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+        try {
+            TaskDefinition declared = registry.find(task.task())
+                    .filter(found -> found.resultType() != void.class && found.resultType() != Void.class)
+                    .orElseThrow(() -> new TaskResultException(
+                            "Cannot deserialize the result of " + task + ", because this node has no task '"
+                                    + task.task()
+                                    + "' with a result. Call BatchResult.results with the exact class of the result.",
+                            task.task(),
+                            task.id(),
+                            task.lastNode(),
+                            null));
+            return codec.readResult(declared, bytes);
+        } catch (TaskResultException e) {
+            if (describesResult(type)) {
+                try {
+                    return codec.readResultAs(then, bytes, type);
+                } catch (TaskResultException other) {
+                    e.addSuppressed(other);
+                }
+            }
+            throw e;
+        }
+    }
+
+    /** The stored form omits the declared classes, so a generic class or a supertype of plain values would yield other values. */
+    private static boolean describesResult(Class<?> type) {
+        boolean isAbstractJdkType = !type.isArray()
+                && Modifier.isAbstract(type.getModifiers())
+                && type.getName().startsWith("java.");
+        return type.getTypeParameters().length == 0 && type != Object.class && !isAbstractJdkType;
     }
 
     @Override
@@ -199,8 +251,8 @@ final class StoredBatchResult implements BatchResult {
             return new ChildOutcome(child, inner.state.isFinished() ? TaskState.CANCELLED : TaskState.RUNNING, last);
         }
         return store.find(List.of(inner.thenId())).stream()
-                .map(then -> outcomeOf(
-                        child, then, Batch.find(store, Batch.idFor(then)).orElse(null)))
+                .map(next -> outcomeOf(
+                        child, next, Batch.find(store, Batch.idFor(next)).orElse(null)))
                 .findFirst()
                 .orElse(new ChildOutcome(child, TaskState.FAILED, last));
     }
@@ -208,15 +260,18 @@ final class StoredBatchResult implements BatchResult {
     private Part toPart(ChildOutcome outcome) {
         TaskRecord child = outcome.child();
         TaskFailure failure = outcome.last().failure();
+        Object result = null;
+        String error = failure == null ? null : failure.message();
+        if (outcome.state() == TaskState.SUCCEEDED) {
+            try {
+                result = readResult(outcome.last(), Object.class);
+                error = null;
+            } catch (TaskResultException e) {
+                error = String.valueOf(e.getMessage());
+            }
+        }
         return new Part(
-                child.id(),
-                registry.currentName(child.task()),
-                arguments(child),
-                outcome.state(),
-                outcome.state() == TaskState.SUCCEEDED
-                        ? DurableTasks.readResult(outcome.last(), registry, codec)
-                        : null,
-                failure == null ? null : failure.message());
+                child.id(), registry.currentName(child.task()), arguments(child), outcome.state(), result, error);
     }
 
     private List<@Nullable Object> arguments(TaskRecord child) {

@@ -273,6 +273,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return change(taskId, task -> Transitions.cancel(task, store().now()));
     }
 
+    /** See {@link Batches#explainUnreleased}. */
+    public Optional<String> explainUnreleased(String taskId) {
+        return batchesIfRunning().flatMap(batches -> batches.explainUnreleased(taskId));
+    }
+
     /**
      * Restarts a FAILED or PARKED task with a new set of attempts.
      *

@@ -9,6 +9,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -79,7 +80,7 @@ final class TaskWorker {
             TaskManager.DurableDependencies dependencies,
             ClusterLimits limits,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
-            Function<String, BatchResult> batchResults,
+            BiFunction<TaskDefinition, String, BatchResult> batchResults,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
         this.store = store;
