@@ -3,7 +3,6 @@ package org.hatask;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.hatask.spi.BatchIds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +48,10 @@ public record FailedTask(
      * {@link #arguments()} do not contain the {@link BatchResult} of a {@code then} task.
      */
     public Optional<String> batchId() {
-        return BatchIds.batchOf(id);
+        // BatchIds defines this format, but the API must not depend on the SPI.
+        return id.matches("batch-[0-9a-f]{24}\\.[01t][0-9]{9}")
+                ? Optional.of(id.substring(0, id.indexOf('.')))
+                : Optional.empty();
     }
 
     /** Classifies a failure. */
