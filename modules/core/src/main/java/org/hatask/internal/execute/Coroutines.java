@@ -34,7 +34,8 @@ import reactor.util.context.Context;
  */
 public final class Coroutines {
 
-    private static final ThreadLocal<@Nullable TaskContext> TASK_CONTEXT = taskContextHolder();
+    /** The values are private to the API, and are only copied from thread to thread. */
+    private static final ThreadLocal<@Nullable Object> TASK_CONTEXT = taskContextHolder();
 
     /** A continuation that is never cancelled or resumed. */
     private static final Continuation<Object> DETACHED = new Continuation<>() {
@@ -51,12 +52,12 @@ public final class Coroutines {
 
     /** Uses reflection, so that the holder does not become public API. */
     @SuppressWarnings("unchecked")
-    private static ThreadLocal<@Nullable TaskContext> taskContextHolder() {
+    private static ThreadLocal<@Nullable Object> taskContextHolder() {
         Class<?> holder =
                 ClassUtils.resolveClassName(TaskContext.class.getName() + "Holder", TaskContext.class.getClassLoader());
         Field field = Objects.requireNonNull(ReflectionUtils.findField(holder, "CURRENT"));
         ReflectionUtils.makeAccessible(field);
-        return (ThreadLocal<@Nullable TaskContext>) Objects.requireNonNull(ReflectionUtils.getField(field, null));
+        return (ThreadLocal<@Nullable Object>) Objects.requireNonNull(ReflectionUtils.getField(field, null));
     }
 
     static boolean returnsNullable(Method method) {
