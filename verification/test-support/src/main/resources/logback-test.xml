@@ -10,4 +10,6 @@
   <logger name="org.apache.zookeeper" level="ERROR"/>
   <logger name="org.apache.curator" level="ERROR"/>
   <logger name="org.springframework" level="WARN"/>
+  <!-- The audit log of Artemis 2.40 calls a method that JDK 24 no longer supports. -->
+  <logger name="org.apache.activemq.audit" level="OFF"/>
 </configuration>
