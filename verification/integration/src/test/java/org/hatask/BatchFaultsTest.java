@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.TaskManager;
@@ -284,6 +285,23 @@ class BatchFaultsTest {
                 String.valueOf(tasks.findBatch(broken).orElseThrow().problem()).contains("Chunk 0"));
         cluster.node("n1").bean(TaskManager.class).batches().cancel(broken);
         eventually(() -> tasks.findBatch(broken).orElseThrow().state() == BatchState.CANCELLED);
+    }
+
+    @Proof
+    @Test
+    void aCorruptBatchIsReportedInTheStatus(HaTestCluster cluster) {
+        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
+        Instant now = store.now();
+        String id = BatchIds.PREFIX + "0".repeat(24);
+
+        store.submitBatch(new BatchRecord(id, 0, BatchState.RUNNING, null, now, now, "not JSON"));
+
+        eventually(() -> store.findBatches(List.of(id)).get(0).state() == BatchState.FAILED);
+        assertThat(tasks.findBatch(id).orElseThrow().problem()).contains("corrupt");
+        eventually(() -> Stream.ofNullable(manager.status())
+                .flatMap(status -> status.stuckBatches().stream())
+                .anyMatch(batch -> batch.id().equals(id)));
     }
 
     @Test

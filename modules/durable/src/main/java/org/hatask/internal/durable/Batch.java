@@ -303,6 +303,33 @@ final class Batch {
                 writes.deletedTasks()));
     }
 
+    /** Returns the status of a stored batch, even if its details are corrupt. Returns an empty value for a commit marker. */
+    static Optional<BatchStatus> statusOf(BatchRecord record) {
+        if (record.id().endsWith(MARKER)) {
+            return Optional.empty();
+        }
+        return Optional.of(read(record)
+                .map(Batch::status)
+                .orElseGet(() -> new BatchStatus(
+                        record.id(),
+                        BatchState.FAILED,
+                        null,
+                        null,
+                        null,
+                        "(unknown)",
+                        null,
+                        0,
+                        0,
+                        0,
+                        0,
+                        0,
+                        null,
+                        record.createdAt(),
+                        null,
+                        null,
+                        "Its record is corrupt. Submit its work again, and delete the record from the task store.")));
+    }
+
     BatchStatus status() {
         boolean dropsUnreleased =
                 state == BatchState.ABANDONED || state == BatchState.CANCELLING || state == BatchState.CANCELLED;

@@ -160,7 +160,7 @@ public final class Batches {
         for (int i = 0; i < 10 && found.size() < atMost && store.supportsBatches(); i++) {
             int missing = atMost - found.size();
             List<BatchRecord> page = store.listBatches(states, position, missing);
-            page.forEach(record -> Batch.read(record).map(Batch::status).ifPresent(found::add));
+            page.forEach(record -> Batch.statusOf(record).ifPresent(found::add));
             if (page.size() < missing) {
                 break;
             }
@@ -171,7 +171,9 @@ public final class Batches {
     }
 
     public Optional<BatchStatus> find(String id) {
-        return mayExist(id) ? Batch.find(store, id).map(Batch::status) : Optional.empty();
+        return mayExist(id)
+                ? store.findBatches(List.of(id)).stream().findFirst().flatMap(Batch::statusOf)
+                : Optional.empty();
     }
 
     /** Returns the reason why a command cannot apply to this id, if it is the id of a child that is not a task yet. */
