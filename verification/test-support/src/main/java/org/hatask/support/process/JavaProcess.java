@@ -464,7 +464,8 @@ public final class JavaProcess implements AutoCloseable {
             }
             String loaderPath = options.stream()
                     .filter(option -> option.startsWith(LOADER_PATH))
-                    .map(option -> File.pathSeparator + option.substring(LOADER_PATH.length()))
+                    .map(option -> File.pathSeparator
+                            + option.substring(LOADER_PATH.length()).replace(",", File.pathSeparator))
                     .collect(Collectors.joining());
             return List.of(
                     "-XX:SharedArchiveFile=" + Path.of(unpacked, "classes.jsa"),
