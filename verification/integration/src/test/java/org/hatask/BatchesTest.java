@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.spi.BatchIds;
@@ -50,6 +51,11 @@ class BatchesTest {
         tasks = cluster.node("n1").bean(HaTasks.class);
         manager = cluster.node("n2").bean(TaskManager.class);
         batches = manager.batches();
+    }
+
+    /** Returns the properties with which another node joins the task store of the cluster. */
+    List<String> storeProperties() {
+        return List.of();
     }
 
     @AfterEach
@@ -217,7 +223,11 @@ class BatchesTest {
 
     @Test
     void aNodeWithoutTheTaskOfAChildReadsItsResult() {
-        HaTasks newer = cluster.add("n3", "added=true").bean(HaTasks.class);
+        HaTasks newer = cluster.add(
+                        "n3",
+                        Stream.concat(storeProperties().stream(), Stream.of("added=true"))
+                                .toArray(String[]::new))
+                .bean(HaTasks.class);
         String id = newer.batch("close", () -> {
             newer.submit("added");
             newer.prepare("part", 1, "").startAfter(Duration.ofDays(100)).submit();

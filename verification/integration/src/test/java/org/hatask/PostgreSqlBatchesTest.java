@@ -7,30 +7,40 @@ import static org.hatask.BatchJobs.submitLargeParts;
 import static org.hatask.BatchJobs.submitParts;
 
 import java.util.List;
+import javax.sql.DataSource;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
-import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Repeats the tests of batches on PostgreSQL with default settings and the default pool, and adds those that need transactions. */
 @HaClusterTest(
         nodes = 0,
-        classes = {PostgreSqlLimitedTasksTest.Application.class, BatchJobs.class})
+        classes = {PostgreSqlLimitedTasksTest.Application.class, BatchJobs.class, BatchJobs.Added.class})
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 class PostgreSqlBatchesTest extends BatchesTest {
 
+    private final DatabaseServer database;
+
     PostgreSqlBatchesTest(HaTestCluster cluster, DatabaseServer database) {
         super(PostgreSqlLimitedTasksTest.withNodes(cluster, database));
+        this.database = database;
     }
 
+    @Override
+    List<String> storeProperties() {
+        return PostgreSqlLimitedTasksTest.properties(database);
+    }
+
+    /** Uses JDBC transactions, because the JPA transaction manager of Spring 6 has no savepoints. */
     private TransactionTemplate transaction(int propagation) {
-        TransactionTemplate template =
-                new TransactionTemplate(cluster.node("n1").bean(PlatformTransactionManager.class));
+        TransactionTemplate template = new TransactionTemplate(
+                new JdbcTransactionManager(cluster.node("n1").bean(DataSource.class)));
         template.setPropagationBehavior(propagation);
         return template;
     }

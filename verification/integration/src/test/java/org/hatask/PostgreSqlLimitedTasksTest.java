@@ -41,15 +41,18 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
 
     static HaTestCluster withNodes(HaTestCluster cluster, DatabaseServer database) {
         for (String node : List.of("n1", "n2")) {
-            cluster.add(
-                    node,
-                    "spring.autoconfigure.exclude=",
-                    "spring.datasource.url=" + database.url(),
-                    "spring.datasource.username=" + database.user(),
-                    "ha.jdbc.initialize-schema=always",
-                    "ha.task-store.type=jdbc");
+            cluster.add(node, properties(database).toArray(String[]::new));
         }
         return cluster;
+    }
+
+    static List<String> properties(DatabaseServer database) {
+        return List.of(
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=" + database.url(),
+                "spring.datasource.username=" + database.user(),
+                "ha.jdbc.initialize-schema=always",
+                "ha.task-store.type=jdbc");
     }
 
     private TransactionTemplate transaction() {
