@@ -115,10 +115,10 @@ class OperatedTopologiesIT extends ProcessTest {
         startCluster(SESSION, "--ha.topology=primary-backup", "--ha.standby=cold", OPERATOR);
         Observation primary = awaitAgreement();
         String backup = other(primary.master());
-        assertThat(Polling.until(TIMEOUT, () -> standby(primary.master()).equals("ACTIVE 2 of 2")))
+        assertThat(Polling.until(TIMEOUT, () -> standby(primary.master()).equals("ACTIVE 3 of 3")))
                 .as(standby(primary.master()))
                 .isTrue();
-        assertThat(standby(backup)).isEqualTo("STANDBY 0 of 2");
+        assertThat(standby(backup)).isEqualTo("STANDBY 0 of 3");
         assertThat(book(backup).body().path("node").asText()).isEqualTo(primary.master());
 
         cluster.node(primary.master()).kill();
@@ -131,7 +131,7 @@ class OperatedTopologiesIT extends ProcessTest {
         Response booked = book(backup);
 
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
-        await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 2 of 2"));
+        await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 3 of 3"));
         report(
                 "FIGURE cold standby: promotion done after %s, first booking after %s",
                 millis(promoted, done), millis(promoted, Instant.now()));
