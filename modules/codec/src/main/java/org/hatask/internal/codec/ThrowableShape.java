@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,14 @@ final class ThrowableShape extends Shape {
     static final String ARGUMENTS = ".with";
 
     static final String CAUSE = ".cause";
+    /**
+     * The JSON member for the result of {@code getMessage}, if that differs from the first argument. Reading ignores the
+     * member. It lets the console show the message without the exception's class.
+     */
+    private static final String MESSAGE = ".message";
+
+    private static final int MAX_MESSAGE_LENGTH = 2000;
+
     /** The JSON member for {@link SQLException#getNextException}. */
     private static final String NEXT = ".next";
 
@@ -81,11 +90,20 @@ final class ThrowableShape extends Shape {
         out.errors().add(error);
         out.json().writeFieldName(ARGUMENTS);
         @Nullable Object[] arguments = jdkConstructor.extractor().extract(error);
+        String message = ExceptionWritePlan.messageOrNull(error);
         if (out.plan().messageMode(error) == ExceptionWritePlan.MessageMode.COMPUTED
                 && parameterPositions[0].accepts(String.class)) {
-            arguments[0] = ExceptionWritePlan.messageOrNull(error);
+            arguments[0] = message;
         }
         out.writeItems(arguments, parameterPositions);
+        if (!Objects.equals(message, arguments[0])) {
+            out.json().writeFieldName(MESSAGE);
+            out.json()
+                    .writeString(
+                            message == null
+                                    ? null
+                                    : message.substring(0, Math.min(message.length(), MAX_MESSAGE_LENGTH)));
+        }
         Throwable cause = ThrowableAccess.cause(error);
         if (cause != null) {
             out.json().writeFieldName(CAUSE);

@@ -58,7 +58,11 @@ public final class StackTraceText {
                 return text.append("... further causes are omitted\n").toString();
             }
             text.append("Caused by: ");
-            appendHeading(typeOf(error), error.path(".with").path(0));
+            appendHeading(
+                    typeOf(error),
+                    error.has(".message")
+                            ? error.path(".message")
+                            : error.path(".with").path(0));
             frames = appendFrames(error, frames);
         }
         return text.toString();

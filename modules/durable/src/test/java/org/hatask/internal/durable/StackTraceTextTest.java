@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Type;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +21,18 @@ class StackTraceTextTest {
 
         Refused(String message, @Nullable Throwable cause) {
             super(message, cause);
+        }
+    }
+
+    static class Masked extends RuntimeException {
+
+        Masked(String message, Throwable cause) {
+            super(message, cause);
+        }
+
+        @Override
+        public String getMessage() {
+            return String.valueOf(super.getMessage()).replaceAll("\\d", "*");
         }
     }
 
@@ -54,6 +67,15 @@ class StackTraceTextTest {
                         "Caused by: java.lang.reflect.InvocationTargetException",
                         "Caused by: gone.Refused: inner line",
                         "Caused by: java.lang.Throwable: root");
+    }
+
+    @Test
+    void aCauseShowsTheResultOfGetMessageInsteadOfItsConstructorArgument() throws Exception {
+        Throwable masked = new Masked("card 4111", new URISyntaxException("a b", "Illegal character"));
+
+        assertThat(format(write(new Refused("outer", masked))))
+                .doesNotContain("4111")
+                .contains("Masked: card ****", "URISyntaxException: Illegal character: a b");
     }
 
     @Test
