@@ -137,6 +137,13 @@ class MasterOnlyTest {
             record("tick " + node);
         }
 
+        @Scheduled(fixedDelay = 50)
+        public void poll() {
+            if (FAILING.contains("poll " + node)) {
+                record("poll " + node);
+            }
+        }
+
         @EventListener
         public void on(String event) {
             record(event + " " + node + " in epoch "
@@ -449,6 +456,22 @@ class MasterOnlyTest {
         release.countDown();
         awaitLog("start feed n2");
         await().until(() -> availability.getLivenessState() == LivenessState.CORRECT);
+    }
+
+    @Test
+    void aScheduledMethodThatThrowsIsReportedOnAllNodesUntilItSucceeds(HaTestCluster cluster) {
+        HaTestNode n1 = cluster.add("n1");
+        HaTestNode n2 = cluster.add("n2");
+        awaitState(n1, "ticker", ComponentState.RUNNING);
+
+        FAILING.add("poll n1");
+
+        awaitConcern(n1, "component-failed", "n1");
+        awaitConcern(n2, "component-failed", "n1");
+        assertThat(status(n1, "ticker").problem()).contains("poll", "no line to the exchange");
+        FAILING.clear();
+        await().until(() -> status(n1, "ticker").problem() == null);
+        assertThat(LOG).containsOnlyOnce("tick n1").doesNotContain("tick n2");
     }
 
     @Test

@@ -110,7 +110,7 @@ final class ComponentReporter {
                         "could not run component " + state.name() + ": "
                                 + OneLine.of(state.problem(), StatusEvaluator.MAX_ERROR_LENGTH),
                         state.since(),
-                        "Fix the cause in the node's log. The component is restarted automatically"));
+                        "Fix the cause in the node's log. The component is tried again automatically"));
             }
         });
         Instant electionAgo = input.now().minus(input.coordination().sessionTimeout());

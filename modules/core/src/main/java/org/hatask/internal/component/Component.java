@@ -94,6 +94,11 @@ final class Component {
                             + ". A hand-over waits for the bean. To force the hand-over, terminate this process"
                             + (current.problem() == null ? "" : ". Last failure: " + current.problem()));
         }
+        ComponentRun running = run.get();
+        if (running != null && current.state() == ComponentState.RUNNING && current.problem() == null) {
+            // No restart follows, because the cause is usually another system, and the next call may succeed.
+            return current.with(current.state(), running.failedSchedule());
+        }
         return current.state() == ComponentState.STARTING && hasPassed(sinceNanos, host.timeout())
                 ? current.with(current.state(), "The bean has not started within " + Durations.format(host.timeout()))
                 : current;

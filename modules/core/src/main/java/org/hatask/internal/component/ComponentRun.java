@@ -1,14 +1,18 @@
 package org.hatask.internal.component;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
@@ -44,6 +48,7 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     private final List<Thread> invocations = new ArrayList<>();
 
     private final Set<Thread> interrupted = new HashSet<>();
+    private final Map<Method, String> failedSchedules = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private volatile RunPhase phase = RunPhase.STARTING;
 
@@ -87,6 +92,29 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
                 completeIfIdle();
             }
         }
+    }
+
+    /** Calls a scheduled method like {@link #invoke}, and records the outcome for {@link #failedSchedule}. */
+    public void invokeScheduled(Method method, Runnable firing) {
+        invoke(() -> {
+            try {
+                firing.run();
+            } catch (RuntimeException | Error e) {
+                failedSchedules.put(method, MasterComponents.describe(e));
+                throw e;
+            }
+            failedSchedules.remove(method);
+            return null;
+        });
+    }
+
+    /** Describes a scheduled method whose last call has thrown, or returns null if there is none. */
+    @Nullable
+    String failedSchedule() {
+        return failedSchedules.entrySet().stream()
+                .map(failed -> "the last call of " + failed.getKey().getName() + "() has thrown " + failed.getValue())
+                .min(Comparator.naturalOrder())
+                .orElse(null);
     }
 
     /** Calls a method of the bean with this context. */

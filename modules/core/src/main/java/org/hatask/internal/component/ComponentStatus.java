@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch under which the bean was started; 0 on standby
  * @param since when the state was entered, by this node's clock
  * @param problem the last failure, or null. A problem remains until the bean runs again. After repeated failures, the
- *     problem remains until the bean has run for a minute on this node, or for five minutes on another node
+ *     problem remains until the bean has run for a minute on this node, or for five minutes on another node. A running
+ *     bean also has a problem while the last call of one of its scheduled methods has thrown
  */
 public record ComponentStatus(
         String name,

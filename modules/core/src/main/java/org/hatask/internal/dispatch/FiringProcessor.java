@@ -5,7 +5,6 @@ import java.lang.reflect.Method;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.util.concurrent.Executors;
 import org.hatask.internal.component.ComponentRun;
 import org.hatask.internal.execute.Coroutines;
 import org.hatask.internal.execute.KotlinFunctions;
@@ -153,7 +152,7 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
                 if (component == null) {
                     springRunnable.run();
                 } else {
-                    component.invoke(Executors.callable(springRunnable));
+                    component.invokeScheduled(declaredMethod, springRunnable);
                 }
             } finally {
                 FIRED_METHOD.remove();
