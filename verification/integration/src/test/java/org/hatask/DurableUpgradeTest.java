@@ -124,6 +124,10 @@ class DurableUpgradeTest {
         await().until(() -> warnings.list.size() == 2);
         assertThat(warnings.list.get(0).getFormattedMessage())
                 .contains("desk.print", "different parameter or return types", "new1");
+        nodes.add("new2");
+        assertThat(unrunnable("new2").findValuesAsText("task"))
+                .as("the report of a node that is not the master")
+                .containsExactly("desk.print", "desk.removed");
         // A task of the new version overtakes the pending tasks.
         String other =
                 nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();

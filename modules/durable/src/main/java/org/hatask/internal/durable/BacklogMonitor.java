@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds waiting tasks that cannot start. Every node counts the tasks whose name is paused. The master also finds the tasks that no node can
- * execute, and logs one warning for each name and signature until the problem is resolved.
+ * Finds waiting tasks that cannot start, because their name is paused or because no node can execute them. Every node does this, so that
+ * all nodes report the same status. The master also logs one warning for each name and signature that no node can execute.
  *
  * <p>This object's lock lets one thread refresh at a time; any thread may read the results.
  */
@@ -60,12 +60,12 @@ final class BacklogMonitor {
         return pausedNames.contains(task);
     }
 
-    /** Returns the waiting tasks that no node can execute. The list is empty unless this node is the master. */
+    /** Returns the waiting tasks that no node can execute. */
     List<UnrunnableTasks> unrunnable() {
         return unrunnable;
     }
 
-    /** Returns the names of all waiting tasks. The set is empty unless this node is the master or a name is paused. */
+    /** Returns the names of all waiting tasks. */
     Set<String> names() {
         return waitingNames;
     }
@@ -77,23 +77,27 @@ final class BacklogMonitor {
 
     synchronized void refresh() {
         tasksWithoutEncryptionKey = store.withoutKey();
-        boolean isMaster = mastership.isHeld();
         Set<String> pausedInStore = store.paused();
         pausedNames = pausedInStore;
-        // Counting a long backlog is expensive, so only the nodes that need the counts read them.
-        List<WaitingTasks> waiting = isMaster || !pausedInStore.isEmpty() ? store.waiting() : List.of();
+        List<WaitingTasks> waiting = store.waiting();
         waitingCountsByPausedName = waiting.stream()
                 .filter(variant ->
                         pausedInStore.contains(variant.task()) && !TaskRuns.isDormantSignature(variant.signature()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
-        if (isMaster) {
-            activity.countBacklog(dueCounts(waiting));
-        }
         waitingNames = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
-        unrunnable = isMaster ? UnrunnableTasks.find(waiting, cluster.view().members()) : List.of();
+        unrunnable = UnrunnableTasks.find(waiting, cluster.view().members());
+        if (mastership.isHeld()) {
+            activity.countBacklog(dueCounts(waiting));
+            logChanges();
+        } else {
+            loggedVariants.clear();
+        }
+    }
+
+    private void logChanges() {
         Set<TaskVariant> variants = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
-        loggedVariants.removeIf(variant -> logIfResolved(variant, variants, isMaster));
+        loggedVariants.removeIf(variant -> logIfResolved(variant, variants));
         unrunnable.stream()
                 .filter(tasks -> loggedVariants.add(TaskVariant.of(tasks)))
                 .forEach(BacklogMonitor::logUnrunnable);
@@ -105,10 +109,10 @@ final class BacklogMonitor {
                 .collect(Collectors.toMap(WaitingTasks::task, WaitingTasks::due, Long::sum));
     }
 
-    /** Returns whether the warning no longer applies. Only the master logs this, because a demoted node no longer checks the tasks. */
-    private static boolean logIfResolved(TaskVariant variant, Set<TaskVariant> unrunnable, boolean isMaster) {
+    /** Returns whether the warning no longer applies. */
+    private static boolean logIfResolved(TaskVariant variant, Set<TaskVariant> unrunnable) {
         boolean resolved = !unrunnable.contains(variant);
-        if (resolved && isMaster) {
+        if (resolved) {
             log.info(
                     "Durable tasks '{}' {} are no longer blocked by a missing task implementation",
                     variant.task(),

@@ -39,7 +39,7 @@ final class VersionMonitor {
     /** The names that other members had at the last search. */
     private Set<String> otherNames = Set.of();
 
-    /** @param waitingNames supplies the cached names of the waiting tasks; empty if this node does not read them */
+    /** @param waitingNames supplies the cached names of the waiting tasks */
     VersionMonitor(
             TaskStore store,
             TaskRegistry registry,
