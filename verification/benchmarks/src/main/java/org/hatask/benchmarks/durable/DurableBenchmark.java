@@ -116,7 +116,7 @@ public final class DurableBenchmark {
         if (!wrong.isEmpty()) {
             throw new IllegalStateException(String.join(" and ", wrong) + " did not run as often as expected.");
         }
-        System.out.println("- Every task ran once, and the task of a killed worker ran twice.");
+        System.out.println("- Every task ran once, and once more if its worker was killed.");
     }
 
     private static void describe(PostgreSql server) throws Exception {

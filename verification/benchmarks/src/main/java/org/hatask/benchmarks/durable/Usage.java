@@ -36,9 +36,14 @@ record Usage(
         table.add(row, "WAL bytes", walBytes / divisor);
         table.add(row, "statements", statements / divisor);
         table.add(row, "commits", commits / divisor);
-        table.add(row, "submitter, CPU µs", submitterCpu.toNanos() / 1e3 / divisor);
-        table.add(row, "workers, CPU µs", workerCpu.toNanos() / 1e3 / divisor);
-        table.add(row, "database, CPU µs", databaseCpu.toNanos() / 1e3 / divisor);
-        table.add(row, "JIT compilers, CPU µs", compilerCpu.toNanos() / 1e3 / divisor);
+        table.add(row, "submitter, CPU µs", micros(submitterCpu) / divisor);
+        table.add(row, "workers, CPU µs", micros(workerCpu) / divisor);
+        table.add(row, "database, CPU µs", micros(databaseCpu) / divisor);
+        table.add(row, "JIT compilers, CPU µs", micros(compilerCpu) / divisor);
+    }
+
+    /** Linux counts CPU time in ticks of 10 ms, so the difference for an almost idle process can be negative. */
+    private static double micros(Duration cpu) {
+        return Math.max(0, cpu.toNanos()) / 1e3;
     }
 }
