@@ -18,6 +18,21 @@ tests:
           - exp_labels: {severity: critical, job: desk, tasks: master}
             exp_annotations: {summary: "The master tasks of desk cannot run. See /actuator/ha/status for the reason."}
 
+  - name: a lasting concern of one node fires an alert, but a short one does not
+    interval: 1m
+    input_series:
+      - series: ha_concerns{job="desk", instance="a"}
+        values: 1x5 0x5 1x20
+      - series: ha_concerns{job="desk", instance="b"}
+        values: 0x32
+    alert_rule_test:
+      - {eval_time: 20m, alertname: HaNeedsAttention}
+      - eval_time: 30m
+        alertname: HaNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: warning, job: desk}
+            exp_annotations: {summary: "The status of desk has concerns. See the console or /actuator/ha/status."}
+
   - name: two masters fire an alert only if many rounds of scrapes show them
     interval: 15s
     input_series:

@@ -11,6 +11,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The {{ $labels.tasks }} tasks of {{ $labels.job }} cannot run. See /actuator/ha/status for the reason."
+      - alert: HaNeedsAttention
+        expr: max by (job) (ha_concerns) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The status of {{ $labels.job }} has concerns. See the console or /actuator/ha/status."
       - alert: HaTwoMasters
         expr: sum by (job) (ha_node_role{role="master"}) > 1
         for: 2m

@@ -22,7 +22,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.Reachability;
-import org.hatask.internal.metrics.RunnableMeters;
+import org.hatask.internal.metrics.StatusMeters;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
@@ -181,8 +181,8 @@ public class HaEndpointAutoConfiguration {
     static class StatusMetricsConfiguration {
 
         @Bean
-        RunnableMeters<HaReport.TaskCategory> haRunnableMeters(HaReporter reporter) {
-            return new RunnableMeters<>(HaReport.TaskCategory.values(), reporter::canRun);
+        StatusMeters<HaReport.TaskCategory> haStatusMeters(HaReporter reporter) {
+            return new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns);
         }
     }
 }

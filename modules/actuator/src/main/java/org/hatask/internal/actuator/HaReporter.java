@@ -182,6 +182,13 @@ public final class HaReporter {
         return status().canRun().get(category);
     }
 
+    /** Returns the number of this node's concerns that need an operator. */
+    public long countConcerns() {
+        return status().concerns().stream()
+                .filter(concern -> concern.severity() != HaReport.Severity.INFO)
+                .count();
+    }
+
     private StatusEvaluator.StatusInput statusInput(
             ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
         List<HaReport.DepartureInfo> departed = events.departed();

@@ -103,6 +103,7 @@ class MasterAbsenceTest {
                 .isZero();
         await().untilAsserted(() -> assertThat(scrape("n2").sum("ha_tasks_runnable", "tasks=master"))
                 .isZero());
+        assertThat(scrape("n2").sum("ha_concerns")).isPositive();
         Operator.execute(nodes.node("n1").context(), OperatorAction.CommandKind.PROMOTE, "n2");
 
         await().untilAsserted(() -> {

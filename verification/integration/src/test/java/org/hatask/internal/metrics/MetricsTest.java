@@ -185,6 +185,7 @@ class MetricsTest {
             assertThat(scrape("n1").sum("ha_group_master_changes_total", "group=accounts"))
                     .isGreaterThanOrEqualTo(4);
             assertThat(scrape("n1").sum("ha_tasks_runnable", "tasks=group")).isOne();
+            assertThat(scrape("n1").sum("ha_concerns")).isZero();
         });
     }
 
