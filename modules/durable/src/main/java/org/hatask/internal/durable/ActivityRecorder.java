@@ -31,7 +31,7 @@ import org.hatask.spi.TaskStore;
  */
 final class ActivityRecorder {
 
-    static final Duration SAVE_INTERVAL = Duration.ofSeconds(10);
+    static final Duration SAVE_INTERVAL = Duration.ofSeconds(2);
 
     /** The figures of one task name. {@link ActivityHistory.Series} describes them. The component names are keys of the stored JSON. */
     @JsonInclude(JsonInclude.Include.NON_DEFAULT)
