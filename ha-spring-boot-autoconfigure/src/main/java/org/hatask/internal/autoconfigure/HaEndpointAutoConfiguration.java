@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;
 import java.util.function.Supplier;
+import org.hatask.internal.actuator.CommandParameterCheck;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.actuator.HaOverviewExtension;
@@ -59,6 +60,11 @@ public class HaEndpointAutoConfiguration {
     HaEndpoint haEndpoint(
             HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, TaskManager durable) {
         return new HaEndpoint(reporter, operations, groups, durable);
+    }
+
+    @Bean
+    CommandParameterCheck haCommandParameterCheck() {
+        return new CommandParameterCheck();
     }
 
     @Bean

@@ -62,6 +62,9 @@ final class DurableTaskCommands {
         requireRunning(manager);
         String verb = StoreRequests.verb(action);
         if (verb.equals("pause") || verb.equals("resume")) {
+            if (id != null || filter.hasMoreThanTask()) {
+                throw invalid("'" + verb + "' applies to all tasks of a name, so it accepts only 'task'.");
+            }
             return pauseOrResume(by, verb, filter.task());
         }
         if (!List.of("cancel", "retry", "dismiss").contains(verb)) {

@@ -36,7 +36,11 @@ record FilterParameters(
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     boolean isEmpty() {
-        return Stream.of(task, state, key, error, unresolved, asOf, after).allMatch(Objects::isNull);
+        return task == null && !hasMoreThanTask();
+    }
+
+    boolean hasMoreThanTask() {
+        return Stream.of(state, key, error, unresolved, asOf, after).anyMatch(Objects::nonNull);
     }
 
     TaskQuery.@Nullable Position position() {

@@ -1,0 +1,71 @@
+package org.hatask.internal.actuator;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.hatask.internal.text.OneLine;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.OperationType;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
+import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
+import org.springframework.boot.actuate.endpoint.invoke.ParameterMappingException;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+
+/**
+ * Refuses a command of {@link HaEndpoint} that has an unknown or malformed parameter. Spring Boot drops unknown parameters, so a misspelled
+ * filter would make the command apply to more tasks than intended. Thread-safe.
+ */
+public final class CommandParameterCheck implements OperationInvokerAdvisor {
+
+    private static final EndpointId ENDPOINT = EndpointId.of("ha");
+
+    /** The path variable, which Spring Boot passes together with the parameters. */
+    private static final String SECTION = "section";
+
+    /** Spring Security accepts its token as a query parameter. */
+    private static final String CSRF_TOKEN = "_csrf";
+
+    /** The commands for nodes have no section. */
+    private static final Map<String, List<String>> PARAMETERS_BY_SECTION = Map.of(
+            "", List.of("action", "node", "group", "epoch", "why"),
+            "durable", List.of("action", "id", "task", "state", "key", "error", "unresolved", "asOf", "after"),
+            "schedules", List.of("action", "task", "id", "cron", "zone", "time"),
+            "batches", List.of("action", "id"),
+            "limits", List.of("action", "name", "concurrency", "rate"));
+
+    @Override
+    public OperationInvoker apply(
+            EndpointId endpoint, OperationType type, OperationParameters parameters, OperationInvoker invoker) {
+        if (!endpoint.equals(ENDPOINT) || type != OperationType.WRITE) {
+            return invoker;
+        }
+        boolean hasSection =
+                parameters.stream().anyMatch(parameter -> parameter.getName().equals(SECTION));
+        return context -> {
+            Map<String, Object> arguments = context.getArguments();
+            List<String> known = PARAMETERS_BY_SECTION.get(hasSection ? String.valueOf(arguments.get(SECTION)) : "");
+            Optional<String> unknown = known == null ? Optional.empty() : findUnknown(arguments, known);
+            if (unknown.isPresent()) {
+                return refuse("'" + OneLine.of(unknown.get()) + "' is not a parameter of this command. Use only "
+                        + String.join(", ", known) + ".");
+            }
+            try {
+                return invoker.invoke(context);
+            } catch (ParameterMappingException e) {
+                return refuse("'" + e.getParameter().getName() + "' must be of the type "
+                        + e.getParameter().getType().getSimpleName() + ".");
+            }
+        };
+    }
+
+    private static Optional<String> findUnknown(Map<String, Object> arguments, List<String> known) {
+        return arguments.keySet().stream()
+                .filter(name -> !known.contains(name) && !name.equals(SECTION) && !name.equals(CSRF_TOKEN))
+                .findFirst();
+    }
+
+    private static WebEndpointResponse<Object> refuse(String problem) {
+        return new WebEndpointResponse<>(new StoreRequests.Message(problem + " Nothing was changed."), 400);
+    }
+}
