@@ -12,6 +12,7 @@ import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.jdbc.support.SQLExceptionTranslator;
+import org.springframework.util.StringUtils;
 
 /** Translates SQL exceptions into task store exceptions, whose messages include a remedy. */
 final class SqlErrors {
@@ -58,7 +59,7 @@ final class SqlErrors {
 
     private String describe(String event, SQLException e) {
         return "The database of durable tasks (data source " + settings.dataSourceName() + ") " + event + ": "
-                + e.getMessage();
+                + StringUtils.trimTrailingCharacter(String.valueOf(e.getMessage()), '.');
     }
 
     private TaskTablesException tablesException(SQLException e, @Nullable Database database) {
