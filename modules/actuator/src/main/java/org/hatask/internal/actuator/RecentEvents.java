@@ -93,7 +93,9 @@ public final class RecentEvents implements ClusterListener {
             add(
                     HaReport.EventKind.MASTER,
                     master.nodeId(),
-                    "became master in epoch " + master.epoch() + ": " + master.cause());
+                    // In this node's first view, the master may have been promoted long ago.
+                    (before.members().isEmpty() ? "is" : "became") + " master in epoch " + master.epoch() + ": "
+                            + master.cause());
         } else if (master == null && before.master() != null) {
             add(
                     HaReport.EventKind.NO_MASTER,

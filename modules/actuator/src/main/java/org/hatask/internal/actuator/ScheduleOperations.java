@@ -7,14 +7,19 @@ import static org.hatask.internal.actuator.StoreRequests.read;
 import static org.hatask.internal.actuator.StoreRequests.requireRunning;
 import static org.hatask.internal.actuator.StoreRequests.sanitize;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.hatask.BatchStatus;
 import org.hatask.HaSchedule;
 import org.hatask.Timing;
 import org.hatask.internal.actuator.StoreRequests.Message;
@@ -22,6 +27,7 @@ import org.hatask.internal.actuator.StoreRequests.RequestException;
 import org.hatask.internal.durable.Schedules;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.spi.TaskQuery;
+import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,20 +41,31 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
 
     private static final Logger log = LoggerFactory.getLogger(ScheduleOperations.class);
 
+    /** Each schedule with batches costs two queries, so a list shows the batches of only this many. */
+    private static final int MAX_WITH_BATCHES = 50;
+
+    /**
+     * A schedule with the batches that its runs have started.
+     *
+     * @param schedule the values of the schedule, which the JSON contains directly
+     * @param batches the batch for each index of {@link HaSchedule#recentRuns}; null or missing if the run has none
+     */
+    public record ScheduleReport(@JsonUnwrapped HaSchedule schedule, List<@Nullable BatchStatus> batches) {}
+
     /**
      * A list of schedules.
      *
      * @param paused the names of the paused tasks
      * @param cutOff whether further schedules may match
      */
-    public record ScheduleList(List<HaSchedule> schedules, Set<String> paused, boolean cutOff) {}
+    public record ScheduleList(List<ScheduleReport> schedules, Set<String> paused, boolean cutOff) {}
 
     /**
      * One schedule.
      *
      * @param record the attempts and the stack trace
      */
-    public record ScheduleDetail(HaSchedule schedule, DurableTaskDetail record) {}
+    public record ScheduleDetail(ScheduleReport schedule, DurableTaskDetail record) {}
 
     /**
      * The response to an operator command.
@@ -74,10 +91,27 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
                     .filter(schedule -> task == null || schedule.task().equals(task))
                     .toList();
             return new ScheduleList(
-                    matching.stream().limit(atMost).toList(),
+                    withBatches(matching.stream().limit(atMost).toList()),
                     manager.paused(),
                     read.size() > readAtMost || matching.size() > atMost);
         });
+    }
+
+    private List<ScheduleReport> withBatches(List<HaSchedule> schedules) {
+        List<ScheduleReport> reports = new ArrayList<>();
+        int remaining = MAX_WITH_BATCHES;
+        for (HaSchedule schedule : schedules) {
+            Optional<TaskRecord> record = manager.batches().startsBatch(schedule.task()) && remaining-- > 0
+                    ? manager.schedules().record(schedule.task(), schedule.id())
+                    : Optional.empty();
+            reports.add(record.map(this::report).orElseGet(() -> new ScheduleReport(schedule, List.of())));
+        }
+        return reports;
+    }
+
+    private ScheduleReport report(TaskRecord record) {
+        return new ScheduleReport(
+                manager.schedules().view(record), manager.batches().findByRuns(record));
     }
 
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */
@@ -86,8 +120,7 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
         requireRunning(manager);
         return read(manager, Arrays.asList("schedule", task, id), () -> manager.schedules()
                 .record(task, id == null ? "" : id)
-                .map(record ->
-                        new ScheduleDetail(manager.schedules().view(record), DurableTaskDetail.of(record, manager)))
+                .map(record -> new ScheduleDetail(report(record), DurableTaskDetail.of(record, manager)))
                 .orElse(null));
     }
 
@@ -153,11 +186,11 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
 
     private static Timing timing(@Nullable String cron, @Nullable String zone) {
         try {
-            return new Timing(
-                    CronExpression.parse(String.valueOf(cron)).toString(),
-                    zone == null ? null : ZoneId.of(zone),
-                    null,
-                    null);
+            CronExpression expression = CronExpression.parse(String.valueOf(cron));
+            if (expression.next(LocalDateTime.now(ZoneOffset.UTC)) == null) {
+                throw invalid("'cron' matches no date. To stop the schedule, pause it.");
+            }
+            return new Timing(expression.toString(), zone == null ? null : ZoneId.of(zone), null, null);
         } catch (IllegalArgumentException | DateTimeException e) {
             throw invalid(
                     "'cron' must be an expression such as 0 30 2 * * *, and 'zone' a time zone such as Europe/Berlin: "
@@ -173,15 +206,22 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
                     by,
                     scheduled == null ? "run" : "run for " + scheduled,
                     orConflict(() -> manager.schedules().run(task, id, scheduled)),
-                    manager.paused().contains(task)
-                            ? "The task is paused. The run starts after you resume it."
-                            : "The run starts as soon as a node has a free slot.");
+                    describeStart(task));
         } catch (DateTimeException e) {
             throw invalid(
                     "'time' must be a past time with an offset, such as 2026-03-01T02:00:00Z or 2026-03-01T03:00+01:00.");
         } catch (IllegalArgumentException e) {
             throw invalid(e.getMessage());
         }
+    }
+
+    private String describeStart(String task) {
+        if (manager.paused().contains(task)) {
+            return "The task is paused. The run starts after you resume it.";
+        }
+        return manager.batches().startsBatch(task)
+                ? "The run starts as soon as the batch of the previous run has finished and a node has a free slot."
+                : "The run starts as soon as a node has a free slot.";
     }
 
     private static ScheduleResponse done(String by, String verb, Optional<HaSchedule> changed, String message) {

@@ -152,7 +152,11 @@ final class Batch {
 
     /** Returns the id of the batch that the last attempt of a stored task starts. Each attempt of a schedule has its own id. */
     static String idFor(TaskRecord parent) {
-        return idFor(Schedules.isSchedule(parent) ? parent.id() + "#" + parent.attempt() : parent.id());
+        return Schedules.isSchedule(parent) ? idForRun(parent, parent.attempt()) : idFor(parent.id());
+    }
+
+    static String idForRun(TaskRecord schedule, int attempt) {
+        return idFor(schedule.id() + "#" + attempt);
     }
 
     /** Identifies a schedule by the name of its task and by its record, which is null for a run that Spring's scheduler starts. */

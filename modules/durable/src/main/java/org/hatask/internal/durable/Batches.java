@@ -3,7 +3,10 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -19,6 +22,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.BatchIds;
 import org.hatask.spi.BatchRecord;
+import org.hatask.spi.TaskAttempt;
 import org.hatask.spi.TaskQuery;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -201,6 +205,26 @@ public final class Batches {
         return store.summaries(List.of(TaskRuns.taskIdOf(taskId))).stream()
                 .findFirst()
                 .flatMap(parent -> find(Batch.idFor(parent)));
+    }
+
+    /** Returns whether the task starts a batch in this node's version of the application. */
+    public boolean startsBatch(String task) {
+        return registry.find(task).map(TaskDefinition::then).isPresent();
+    }
+
+    /** Returns the batch of each finished run of the schedule, newest first. An element is null if its run has no stored batch. */
+    public List<@Nullable BatchStatus> findByRuns(TaskRecord schedule) {
+        List<String> ids = schedule.attempts().stream()
+                .filter(attempt -> attempt.scheduledTime() != null)
+                .sorted(Comparator.comparingInt(TaskAttempt::number).reversed())
+                .map(attempt -> Batch.idForRun(schedule, attempt.number()))
+                .toList();
+        Map<String, BatchStatus> found = new HashMap<>();
+        if (store.supportsBatches() && !ids.isEmpty()) {
+            store.findBatches(ids)
+                    .forEach(record -> Batch.statusOf(record).ifPresent(batch -> found.put(batch.id(), batch)));
+        }
+        return ids.stream().<@Nullable BatchStatus>map(found::get).toList();
     }
 
     /**

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -81,6 +82,8 @@ class ConsoleTest {
     private static final Path PICTURES = Path.of("target/console");
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final CountDownLatch RELEASED = new CountDownLatch(1);
+
+    private static final CountDownLatch AUDITED = new CountDownLatch(1);
 
     private static final AtomicBoolean BOOKS_LOCKED = new AtomicBoolean();
 
@@ -190,6 +193,18 @@ class ConsoleTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void close(BatchResult batch) {}
+
+        @Scheduled(cron = "0 0 2 1 1 *", zone = "UTC")
+        @HaTask(then = "books.close")
+        public void nightly() {
+            nodes.bean("batches", HaTasks.class).submit("books.audit");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void audit() throws InterruptedException {
+            AUDITED.await();
+            throw new IllegalStateException("the audit has failed", new IOException("the archive is offline"));
+        }
     }
 
     @Component("mail")
@@ -213,6 +228,7 @@ class ConsoleTest {
     static class Shop {}
 
     @Configuration(proxyBeanMethods = false)
+    @EnableScheduling
     @WithoutLogin
     @Import(Books.class)
     static class Batched {}
@@ -409,7 +425,7 @@ class ConsoleTest {
         browser.awaitTrue("document.querySelectorAll('.term').length >= 3");
         browser.awaitText("#running", "× the usual", "desk.report", "desk.price");
         browser.awaitText("#work", "calls", "unresolved failures", "Succeeded", "Backlog");
-        assertThat(browser.text("#events")).contains("became master in epoch");
+        assertThat(browser.text("#events")).contains(" master in epoch");
         browser.awaitTrue("document.title === 'Overview · OK · test'");
         assertThat(browser.evaluate("document.getElementById('work').getBoundingClientRect().bottom")
                         .asInt())
@@ -444,7 +460,7 @@ class ConsoleTest {
             browser.click("#concerns a");
             browser.awaitText("#errors tbody tr:nth-child(1)", "order # is locked", "IllegalStateException", "8");
             browser.awaitText("#errors tbody tr:nth-child(2)", "the mailbox for order # is full", "IOException", "4");
-            browser.awaitText("#activity", "Succeeded 28", "Failed 12", "12 attempts repeated", "Backlog");
+            browser.awaitText("#activity", "Succeeded 28", "Failed 12", "12 retries after an error", "Backlog");
             assertThat(browser.evaluate("document.activeElement.id").asText()).isEqualTo("title");
             judgeFully("errors");
 
@@ -890,6 +906,41 @@ class ConsoleTest {
         }
     }
 
+    @Test
+    void aScheduledRunShowsTheOutcomeOfItsBatchAndBothAreFoundByTheirIds() throws Exception {
+        nodes.start(
+                Batched.class,
+                "batches",
+                "ha.cluster=nightly",
+                "ha.task-store.type=jdbc",
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=jdbc:h2:mem:nightly");
+        try {
+            TaskManager manager = nodes.bean("batches", TaskManager.class);
+            String record = await().until(() -> manager.schedules().record("books.nightly", ""), Optional::isPresent)
+                    .orElseThrow()
+                    .id();
+            manager.schedules().run("books.nightly", "", null);
+            open("batches", "schedules");
+            browser.awaitText("#schedules", "BATCH RUNNING", "not before the batch has finished");
+            judge("running-batch");
+
+            AUDITED.countDown();
+
+            browser.awaitText("#schedules", "PARTS FAILED");
+            browser.awaitTrue("document.querySelector('.strip g.bad') && !document.querySelector('.strip g.ok')");
+            search(record + "@2026-01-01T02:00:00Z");
+            browser.awaitText("#by-schedule", "books.nightly");
+            search(manager.batches().findByParent(record).orElseThrow().id());
+            browser.click("#by-batch a");
+            browser.click("#failures tbody th a");
+            browser.awaitText("#root-cause", "the archive is offline");
+        } finally {
+            AUDITED.countDown();
+            nodes.stop("batches");
+        }
+    }
+
     private static void focus(String selector) {
         browser.awaitTrue(
                 "(found => (found?.focus(), found))(document.querySelector(" + Browser.quoted(selector) + "))");
@@ -1121,6 +1172,31 @@ class ConsoleTest {
                 .POST(BodyPublishers.noBody())
                 .build();
         assertThat(HTTP.send(empty, BodyHandlers.ofString()).statusCode()).isEqualTo(415);
+        assertThat(isDrained("n2")).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+                    n1 |            | groups  | {"action": "drain", "node": "n2", "groups": "imports"}
+                    n1 |            | epoch   | {"action": "drain", "node": "n2", "epoch": "x"}
+                    n1 | /durable   | keys    | {"action": "dismiss", "task": "desk.confirm", "keys": "a"}
+                    n3 | /durable   | name    | {"action": "cancel", "state": "RUNNING", "name": "desk.confirm"}
+                    n1 | /schedules | cron    | {"action": "change", "task": "close-books", "cron": "0 0 1 30 2 *"}
+                    n3 | /durable   | pause   | {"action": "pause", "task": "desk.confirm", "key": "a"}
+                    """)
+    void aCommandWithAnUnknownOrUnusableParameterIsRefused(String node, String section, String named, String body)
+            throws Exception {
+        URI uri =
+                URI.create("http://127.0.0.1:" + nodes.port(node) + "/actuator/ha" + (section == null ? "" : section));
+        HttpRequest post = HttpRequest.newBuilder(uri)
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(body))
+                .build();
+
+        HttpResponse<String> response = HTTP.send(post, BodyHandlers.ofString());
+
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body()).contains("'" + named + "'");
         assertThat(isDrained("n2")).isFalse();
     }
 

@@ -3,7 +3,7 @@
 import { read } from './console.actuator.js';
 import { h, s } from './console.dom.js';
 import { percent } from './console.parts.js';
-import { counted, moment, number, sum } from './console.text.js';
+import { counted, moment, number, plural, sum } from './console.text.js';
 
 /** The nodes store their figures at this interval, so a faster poll would return the same data. */
 const MAX_AGE = 10_000;
@@ -32,7 +32,7 @@ export function charts(activity, now) {
   const due = count => counted([count], activity.countCap);
   return h('div', { class: 'charts', 'data-key': 'charts' },
     chart('Succeeded', number(sum(succeeded)), peak(succeeded), succeeded, 'ok'),
-    chart('Failed', number(sum(failed)), `${number(sum(retried))} attempts repeated`, failed, 'bad'),
+    chart('Failed', number(sum(failed)), `${plural(sum(retried), 'retry', 'retries')} after an error`, failed, 'bad'),
     // The current minute may have no sample yet, so the caption shows only the peak.
     chart('Backlog', '', `peak ${due(Math.max(...backlog))} due`, backlog, 'quiet'));
 }

@@ -43,7 +43,8 @@ function list({ batches, next }, { state, after }, now) {
   return section({ id: 'batches', title: 'Stored batches', note: 'The newest first' },
     chips('Filter by state', FILTERS.map(([text, states]) => ({ text, href: url('batches', { state: states }), current: states === state }))),
     rows.length > 0 ? table('Batches', ['Batch', 'State', 'Progress', 'Started', '#Time', commandsColumn], rows)
-      : empty(state || after ? 'No batch matches.' : 'No batch is stored. A durable task with the attribute then starts a batch, and so does HaTasks.batch.'),
+      : state === 'FAILED' ? empty('No batch has failed in its then task. A batch with failed parts is listed under All.')
+        : empty(state || after ? 'No batch matches.' : 'No batch is stored. A durable task with the attribute then starts a batch, and so does HaTasks.batch.'),
     pages(after, next, position => url('batches', { state, after: position })));
 }
 

@@ -64,7 +64,7 @@ export function bulkCommand({ verb, effect, filter }) {
 async function changeAll(verb, effect, request) {
   const { count, asOf } = await countMatches(verb, request);
   if (count === 0 && !bulk.stopped) {
-    return ['', `${verb} all: the command applies to no task of this filter.`];
+    return ['', `${verb} all: the command applies to no task of this filter.${verb === 'Cancel' ? ' To cancel failed tasks, select Failed.' : ''}`];
   }
   $('notice').hidden = true;
   const subject = plural(count, 'task', 'tasks');

@@ -96,7 +96,7 @@ function events(report, now) {
       + (result === 'REFUSED' || result === 'FAILED' ? `, ${message}` : ''),
   }));
   const all = [...report.events, ...commands].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
-  const note = `seen by ${report.node.id} since its start at ${moment(report.node.since, now)}, and operator commands`;
+  const note = `seen by ${report.node.id} since its start at ${moment(report.node.since, now)}, and commands for nodes`;
   return section({ id: 'events', title: 'Recent events', note, half: true },
     h('div', { class: 'events', tabindex: 0, role: 'region', 'aria-label': 'Events, the newest first' },
       all.length === 0 ? empty('Nothing has happened yet.') : h('ol', null, all.map(({ at, kind, node, text, count }) =>

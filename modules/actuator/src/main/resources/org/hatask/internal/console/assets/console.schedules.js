@@ -11,7 +11,7 @@ import { duration, isoMillis, moment, number, plural, since } from './console.te
 const LISTED = 200;
 const RUNS = 20;
 /** The marks below the bars of a strip, so that an outcome does not depend on color. */
-const MARKS = { ok: '✓', bad: '✕', warn: '!', quiet: '–' };
+const MARKS = { ok: '✓', bad: '✕', warn: '!', quiet: '–', info: '…' };
 
 export const schedulesView = {
   title: () => 'Schedules',
@@ -47,7 +47,7 @@ function list({ schedules, paused, cutOff }, name, now) {
     cell('Next', next(schedule, now)),
     cell('Last run', lastRun(schedule, now)),
     figure('Runs', totals(schedule, now)),
-    longCell('Recent runs', schedule.recentRuns.length > 0 ? strip(schedule.recentRuns, now, 11, 24) : unknown(),
+    longCell('Recent runs', schedule.recentRuns.length > 0 ? strip(runsOf(schedule, now), now, 11, 24) : unknown(),
       schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error)),
     actionCell(mainCommands(schedule, paused.includes(schedule.task)))));
   return section({ id: 'schedules', title: name ? `Schedules of ${name}` : 'All schedules', note: cutOff && `the first ${number(schedules.length)}` },
@@ -55,26 +55,47 @@ function list({ schedules, paused, cutOff }, name, now) {
       : table('Schedules', ['Schedule', 'Next', 'Last run', '#Runs', 'Recent runs', commandsColumn], rows));
 }
 
-function runs({ recentRuns }, now) {
-  const longest = Math.max(...recentRuns.map(run => isoMillis(run.duration)));
+/** Returns the recent runs, the newest first. A run that has started a batch lasts as long as the batch, and has the batch's outcome. */
+function runsOf({ recentRuns, batches = [] }, now) {
+  return recentRuns.map((run, i) => {
+    const batch = run.outcome === 'SUCCEEDED' && batches[i];
+    const { tone, outcome } = batch ? outcomeOf(batch) : { tone: toneOf(run.outcome), outcome: run.outcome };
+    const millis = batch ? (batch.endedAt ? Date.parse(batch.endedAt) : now) - Date.parse(run.startedAt) : isoMillis(run.duration);
+    return { ...run, outcome, batch, millis: Math.max(0, millis), tone: tone === 'ok' && run.attempts > 1 ? 'warn' : tone };
+  });
+}
+
+function outcomeOf({ state, failed: failures, cancelled, endedAt }) {
+  if (!endedAt) {
+    return { tone: 'info', outcome: 'BATCH RUNNING' };
+  }
+  if (state === 'SUCCEEDED' && failures + cancelled > 0) {
+    return failures > 0 ? { tone: 'bad', outcome: 'PARTS FAILED' } : { tone: 'warn', outcome: 'PARTS CANCELLED' };
+  }
+  return { tone: toneOf(state), outcome: state };
+}
+
+function runs(schedule, now) {
+  const recentRuns = runsOf(schedule, now);
+  const longest = Math.max(...recentRuns.map(run => run.millis));
   return section({ id: 'runs', title: 'Recent runs', half: true, note: recentRuns.length > 0 && `The oldest first. The highest bar is ${duration(longest)}` },
     recentRuns.length === 0 ? empty('No run has finished yet.') : strip(recentRuns, now, 28, 120));
 }
 
 /** Draws a bar for each run, the oldest first. The height is the duration. */
 function strip(newestFirst, now, step, height) {
-  const longest = Math.max(1, ...newestFirst.map(run => isoMillis(run.duration)));
-  const failures = newestFirst.filter(run => toneOf(run.outcome) === 'bad').length;
+  const longest = Math.max(1, ...newestFirst.map(run => run.millis));
+  const failures = newestFirst.filter(run => run.tone === 'bad').length;
   const label = `${plural(newestFirst.length, 'run', 'runs')}, ${number(failures)} failed, the longest took ${duration(longest)}`;
   const markSize = Math.min(step, 20);
   return s('svg', { class: 'strip', width: RUNS * step, viewBox: `0 0 ${RUNS * step} ${height + markSize + 3}`, role: 'img', 'aria-label': label },
     [...newestFirst].reverse().map((run, i) => {
-      const millis = isoMillis(run.duration);
-      const size = Math.max(2, millis / longest * height);
-      return s('g', { class: toneOf(run.outcome) },
-        s('title', null, `${run.outcome} at ${moment(run.startedAt, now)} on ${run.node} after ${duration(millis)}${run.error ? `: ${run.error}` : ''}`),
+      const size = Math.max(2, run.millis / longest * height);
+      const effort = duration(run.millis) + (run.attempts > 1 ? ` and ${number(run.attempts)} attempts` : '');
+      return s('g', { class: run.tone },
+        s('title', null, `${run.outcome} at ${moment(run.startedAt, now)} on ${run.node} after ${effort}${run.error ? `: ${run.error}` : ''}`),
         s('rect', { x: (i + 0.1) * step, y: height - size, width: 0.8 * step, height: size, rx: 1.5 }),
-        s('text', { x: (i + 0.5) * step, y: height + markSize, 'font-size': markSize }, MARKS[toneOf(run.outcome)]));
+        s('text', { x: (i + 0.5) * step, y: height + markSize, 'font-size': markSize }, MARKS[run.tone]));
     }));
 }
 
@@ -99,12 +120,18 @@ function timing({ cron, zone, rate: period, delay }) {
   return cron ? `${cron}${zone ? ` ${zone}` : ''}` : period ? `every ${duration(isoMillis(period))}` : `${duration(isoMillis(delay))} after each run`;
 }
 
-function next({ paused, state, dueAt }, now) {
+function next({ paused, state, dueAt, batches = [] }, now) {
+  const waits = batches.some(batch => batch && !batch.endedAt);
   return paused ? badge('warn', 'PAUSED') : state !== 'PENDING' ? stateBadge(state)
-    : [moment(dueAt, now), h('small', null, Date.parse(dueAt) > now ? `in ${since(now, dueAt)}` : 'due')];
+    : [moment(dueAt, now), h('small', null, waits ? 'not before the batch has finished' : Date.parse(dueAt) > now ? `in ${since(now, dueAt)}` : 'due')];
 }
 
-function lastRun({ last }, now) {
+function lastRun(schedule, now) {
+  const { last } = schedule;
+  const [run] = runsOf(schedule, now);
+  if (run?.batch && last.outcome === 'SUCCEEDED') {
+    return [badge(run.tone, run.outcome), h('small', null, link(batchUrl(run.batch.id), `${moment(run.startedAt, now)}, ${duration(run.millis)}`))];
+  }
   return !last ? unknown('none yet') : [
     stateBadge(last.outcome ?? 'RUNNING'),
     h('small', null, `${moment(last.startedAt, now)} on ${last.node}, ${since(last.startedAt, last.endedAt ?? now)}`),

@@ -22,8 +22,10 @@ export const taskView = {
 
 /** Renders the latest error of a task or a schedule with its stack trace. */
 export function failure({ task, stackTrace }) {
+  const rootCause = stackTrace?.match(/^Caused by: .*$/gm)?.at(-1);
   return Boolean(task.error || stackTrace) && section({ id: 'failure', title: 'Latest error' },
     h('p', { class: 'error' }, task.error),
+    rootCause && h('p', { id: 'root-cause', class: 'error' }, rootCause),
     task.haltsKey && h('p', null, 'The later tasks of this key wait until you retry or cancel this task.'),
     stackTrace && h('pre', { id: 'stack-trace', class: 'trace', tabindex: 0, role: 'region', 'aria-label': 'Stack trace' }, stackTrace));
 }

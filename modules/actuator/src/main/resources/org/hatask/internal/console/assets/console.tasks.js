@@ -62,7 +62,7 @@ function isFiltered({ name, state, key, error, unresolved }) {
 
 /** Converts the parameters of the URL into the filter of the endpoint. */
 function filterOf({ name, state, key, error, unresolved }) {
-  return { task: name, state: state === 'all' ? ALL : state || OPEN_OR_FAILED, key, error, unresolved };
+  return { task: name, state: state === 'all' ? ALL : state?.toUpperCase() || OPEN_OR_FAILED, key, error, unresolved };
 }
 
 function hasOnlyFailures({ state }) {
