@@ -3,6 +3,7 @@ package org.hatask.internal.actuator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.hatask.internal.text.OneLine;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.OperationType;
@@ -23,8 +24,8 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
     /** The path variable, which Spring Boot passes together with the parameters. */
     private static final String SECTION = "section";
 
-    /** Spring Security accepts its token as a query parameter. */
-    private static final String CSRF_TOKEN = "_csrf";
+    /** JMX passes the method's parameter {@code caller}, and Spring Security accepts its token as a query parameter. */
+    private static final Set<String> ALWAYS_ALLOWED = Set.of(SECTION, "caller", "_csrf");
 
     /** The commands for nodes have no section. */
     private static final Map<String, List<String>> PARAMETERS_BY_SECTION = Map.of(
@@ -47,7 +48,7 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
             List<String> known = PARAMETERS_BY_SECTION.get(hasSection ? String.valueOf(arguments.get(SECTION)) : "");
             Optional<String> unknown = known == null ? Optional.empty() : findUnknown(arguments, known);
             if (unknown.isPresent()) {
-                return refuse("'" + OneLine.of(unknown.get()) + "' is not a parameter of this command. Use only "
+                return refuse("'" + OneLine.of(unknown.get()) + "' is not a known parameter. Use only "
                         + String.join(", ", known) + ".");
             }
             try {
@@ -59,9 +60,10 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
         };
     }
 
+    /** Skips null values, because JMX passes every parameter of the method. */
     private static Optional<String> findUnknown(Map<String, Object> arguments, List<String> known) {
         return arguments.keySet().stream()
-                .filter(name -> !known.contains(name) && !name.equals(SECTION) && !name.equals(CSRF_TOKEN))
+                .filter(name -> arguments.get(name) != null && !known.contains(name) && !ALWAYS_ALLOWED.contains(name))
                 .findFirst();
     }
 
