@@ -104,12 +104,13 @@ final class ComponentReporter {
                         "Take a thread dump, then restart the process"));
             } else if (state.problem() != null && (isDown || node.equals(component.node()))) {
                 // A component that fails repeatedly keeps its problem during the short runs in between.
+                // The time of a running component is that of its start, and not that of its problem.
                 concerns.add(warning(
                         Runbook.COMPONENT_FAILED,
                         node,
-                        "could not run component " + state.name() + ": "
+                        "has a failure in component " + state.name() + ": "
                                 + OneLine.of(state.problem(), StatusEvaluator.MAX_ERROR_LENGTH),
-                        state.since(),
+                        state.state().equals("RUNNING") ? null : state.since(),
                         "Fix the cause in the node's log. The component is tried again automatically"));
             }
         });

@@ -133,7 +133,7 @@ class StatusEvaluatorTest {
     @Test
     void aFailedComponentIsAConcernUntilItRunsOnSomeNode() {
         assertThat(componentWarnings(Map.of("n1", feed("FAILED", "no route"))))
-                .containsExactly("n1 could not run component feed: no route");
+                .containsExactly("n1 has a failure in component feed: no route");
         assertThat(componentWarnings(Map.of("n1", feed("RUNNING", null), "n2", feed("STANDBY", "no route"))))
                 .isEmpty();
     }
@@ -141,7 +141,7 @@ class StatusEvaluatorTest {
     @Test
     void aComponentThatKeepsFailingIsAlsoAConcernBetweenTheFailures() {
         assertThat(componentWarnings(Map.of("n1", feed("RUNNING", "no route"))))
-                .containsExactly("n1 could not run component feed: no route");
+                .containsExactly("n1 has a failure in component feed: no route");
     }
 
     @Test

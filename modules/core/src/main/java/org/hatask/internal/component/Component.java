@@ -96,8 +96,7 @@ final class Component {
         }
         ComponentRun running = run.get();
         if (running != null && current.state() == ComponentState.RUNNING && current.problem() == null) {
-            // No restart follows, because the cause is usually another system, and the next call may succeed.
-            return current.with(current.state(), running.failedSchedule());
+            return current.with(current.state(), running.describeScheduledFailure());
         }
         return current.state() == ComponentState.STARTING && hasPassed(sinceNanos, host.timeout())
                 ? current.with(current.state(), "The bean has not started within " + Durations.format(host.timeout()))

@@ -48,7 +48,7 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     private final List<Thread> invocations = new ArrayList<>();
 
     private final Set<Thread> interrupted = new HashSet<>();
-    private final Map<Method, String> failedSchedules = new ConcurrentHashMap<>();
+    private final Map<Method, String> failuresByMethod = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private volatile RunPhase phase = RunPhase.STARTING;
 
@@ -94,24 +94,25 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
         }
     }
 
-    /** Calls a scheduled method like {@link #invoke}, and records the outcome for {@link #failedSchedule}. */
+    /** Calls a scheduled method like {@link #invoke}, and records the outcome for {@link #describeScheduledFailure}. */
     public void invokeScheduled(Method method, Runnable firing) {
         invoke(() -> {
             try {
                 firing.run();
             } catch (RuntimeException | Error e) {
-                failedSchedules.put(method, MasterComponents.describe(e));
+                // The bean is not restarted, because the cause is usually another system.
+                failuresByMethod.put(method, MasterComponents.describe(e));
                 throw e;
             }
-            failedSchedules.remove(method);
+            failuresByMethod.remove(method);
             return null;
         });
     }
 
     /** Describes a scheduled method whose last call has thrown, or returns null if there is none. */
     @Nullable
-    String failedSchedule() {
-        return failedSchedules.entrySet().stream()
+    String describeScheduledFailure() {
+        return failuresByMethod.entrySet().stream()
                 .map(failed -> "the last call of " + failed.getKey().getName() + "() has thrown " + failed.getValue())
                 .min(Comparator.naturalOrder())
                 .orElse(null);
