@@ -3,17 +3,24 @@ package org.hatask.internal.autoconfigure;
 import io.micrometer.context.ContextRegistry;
 import java.util.List;
 import java.util.stream.Stream;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
 
-/** Configures the warnings about behaviour that a method loses when it becomes a task. */
+/** Configures the warnings about behaviour that a method loses when it becomes a task, and about schedules that would never run. */
 @Configuration(proxyBeanMethods = false)
 class HaWarningsConfiguration {
+
+    private static final Logger log = LoggerFactory.getLogger(HaWarningsConfiguration.class);
 
     @Bean
     TestSupport haTestSupport(HaProperties properties, ConfigurableListableBeanFactory beans) {
@@ -51,8 +58,22 @@ class HaWarningsConfiguration {
                 new UnannotatedCacheWarning(context.getBeanFactory())
                         .check(registrar.registry().all());
                 threadLocals.findHolders(context.getBeanFactory());
+                warnIfSchedulingIsOff(context.getBeanFactory(), registrar.registry());
             }
         };
+    }
+
+    private static void warnIfSchedulingIsOff(ConfigurableListableBeanFactory beans, TaskRegistry tasks) {
+        List<String> scheduled = tasks.all().stream()
+                .filter(TaskDefinition::scheduled)
+                .map(TaskDefinition::name)
+                .toList();
+        if (!scheduled.isEmpty()
+                && beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length == 0) {
+            log.warn(
+                    "Tasks {} have @Scheduled, but scheduling is not enabled, so this node does not schedule them. Add @EnableScheduling to the application",
+                    scheduled);
+        }
     }
 
     /** Isolates the optional library. */
