@@ -3,6 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -142,6 +143,9 @@ class RenameTest {
                 .as("still paused")
                 .hasSize(3);
         assertThat(manager.unrunnable()).isEmpty();
+        JsonNode counts = Operator.read(nodes.node("n2"), "durable").get("byTask");
+        assertThat(counts.has("old.send")).isFalse();
+        assertThat(counts.at("/new.send/PENDING").asInt()).isEqualTo(3);
         manager.resume("new.send");
         assertThat(after.result(waiting, String.class).get(30, TimeUnit.SECONDS))
                 .isEqualTo("a sent");

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.actuator.StoreRequests.RequestException;
@@ -39,7 +40,7 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
      * The counts of durable tasks and one page of tasks, newest first.
      *
      * @param counts the number of tasks by state
-     * @param byTask the non-zero counts by task name and state
+     * @param byTask the non-zero counts by current task name and state
      * @param countCap a count of one name and state that has this value means "at least this many"
      * @param oldestDue how long the oldest due task without a limit has waited; null if no such task is due
      * @param paused the names of paused tasks
@@ -97,7 +98,7 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
             TaskCounts taskCounts = counts.get();
             return new DurableOverview(
                     taskCounts.byState(),
-                    taskCounts.byTask(),
+                    byCurrentName(taskCounts),
                     TaskCounts.CAP,
                     taskCounts.oldestDue(name -> !manager.isLimited(name)),
                     manager.paused(),
@@ -131,6 +132,16 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
                 manager,
                 List.of("errors", parameters),
                 () -> ErrorReport.of(manager.search(filter, after, TaskPage.MAX_EXAMINED), manager));
+    }
+
+    /** Adds up the counts of all names of a task, because a filter for one of the names selects all of them. */
+    private Map<String, Map<TaskState, Long>> byCurrentName(TaskCounts stored) {
+        Map<String, Map<TaskState, Long>> sums = new TreeMap<>();
+        stored.byTask().forEach((task, byState) -> {
+            Map<TaskState, Long> sum = sums.computeIfAbsent(manager.currentName(task), any -> new TreeMap<>());
+            byState.forEach((state, count) -> sum.merge(state, count, Long::sum));
+        });
+        return sums;
     }
 
     /** Returns the {@link Matches} of a command. */

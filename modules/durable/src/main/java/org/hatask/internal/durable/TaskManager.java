@@ -492,6 +492,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return store().counts();
     }
 
+    /** Returns the name that has replaced a former name, or else the given name. */
+    public String currentName(String task) {
+        return registry().currentName(task);
+    }
+
     /** Counts the waiting tasks that have reached their due time, by name and without zeros. */
     public Map<String, Long> dueCounts() {
         return BacklogMonitor.dueCounts(store().waiting());
