@@ -51,8 +51,8 @@ final class Scenarios {
 
         static ScenarioOptions of(Arguments arguments) {
             return new ScenarioOptions(
-                    arguments.number("warm-up-seconds", 14, 0),
-                    arguments.number("seconds", 2, 1),
+                    arguments.number("warm-up-seconds", 90, 0),
+                    arguments.number("seconds", 5, 1),
                     arguments.number("top-statements", 0, 0),
                     arguments.number("latency-tasks", 200, 1),
                     arguments.number("latency-rate", 20, 1),
