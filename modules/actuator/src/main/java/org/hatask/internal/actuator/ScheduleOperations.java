@@ -41,16 +41,18 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
 
     private static final Logger log = LoggerFactory.getLogger(ScheduleOperations.class);
 
-    /** Each schedule with batches costs two queries, so a list shows the batches of only this many. */
+    /** Each schedule with batches costs further queries, so a list shows the batches of only this many. */
     private static final int MAX_WITH_BATCHES = 50;
 
     /**
      * A schedule with the batches that its runs have started.
      *
      * @param schedule the values of the schedule, which the JSON contains directly
-     * @param batches the batch for each index of {@link HaSchedule#recentRuns}; null or missing if the run has none
+     * @param batches the batch for each index of {@link HaSchedule#recentRuns}; null or missing if the batch was deleted or not read
+     * @param startsBatch whether each successful run starts a batch
      */
-    public record ScheduleReport(@JsonUnwrapped HaSchedule schedule, List<@Nullable BatchStatus> batches) {}
+    public record ScheduleReport(
+            @JsonUnwrapped HaSchedule schedule, List<@Nullable BatchStatus> batches, boolean startsBatch) {}
 
     /**
      * A list of schedules.
@@ -101,17 +103,20 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
         List<ScheduleReport> reports = new ArrayList<>();
         int remaining = MAX_WITH_BATCHES;
         for (HaSchedule schedule : schedules) {
-            Optional<TaskRecord> record = manager.batches().startsBatch(schedule.task()) && remaining-- > 0
+            boolean startsBatch = manager.batches().startsBatch(schedule.task());
+            Optional<TaskRecord> record = startsBatch && remaining-- > 0
                     ? manager.schedules().record(schedule.task(), schedule.id())
                     : Optional.empty();
-            reports.add(record.map(this::report).orElseGet(() -> new ScheduleReport(schedule, List.of())));
+            reports.add(record.map(this::report).orElseGet(() -> new ScheduleReport(schedule, List.of(), startsBatch)));
         }
         return reports;
     }
 
     private ScheduleReport report(TaskRecord record) {
         return new ScheduleReport(
-                manager.schedules().view(record), manager.batches().findByRuns(record));
+                manager.schedules().view(record),
+                manager.batches().findByRuns(record),
+                manager.batches().startsBatch(record.task()));
     }
 
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */

@@ -5,7 +5,7 @@ import { h, s } from './console.dom.js';
 import { percent } from './console.parts.js';
 import { counted, moment, number, plural, sum } from './console.text.js';
 
-/** The nodes store their figures at this interval, so a faster poll would return the same data. */
+/** A read covers the figures of all nodes for an hour, so the page repeats it only at this interval. */
 const MAX_AGE = 10_000;
 const MINUTE = 60_000;
 const MINUTES = 60;

@@ -40,6 +40,15 @@ export function read(path, params = {}) {
   return lastRead;
 }
 
+/** Reads one task or batch. Throws if this node has no access to the task store, because null would mean that the subject does not exist. */
+export async function readSubject(path, params) {
+  const subject = await read(path, params);
+  if (subject === null && await read('/batches', { limit: 1 }) === null) {
+    throw new Error('This node does not process durable tasks at present. Open the console of another node.');
+  }
+  return subject;
+}
+
 async function bodyOf(response) {
   if (!response.ok) {
     throw new Error(await problem(response));

@@ -1,6 +1,6 @@
 // The views of all batches and of one batch.
 
-import { read } from './console.actuator.js';
+import { read, readSubject } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
 import { badge, cell, chips, code, empty, facts, figure, link, longCell, pages, percent, rowHeader, section, table, toneOf } from './console.parts.js';
@@ -21,7 +21,7 @@ export const batchesView = {
 export const batchView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('batches'), text: 'Batches' }),
-  load: ({ id, after }) => read(`/batches/${encodeURIComponent(id)}`, { after }),
+  load: ({ id, after }) => readSubject(`/batches/${encodeURIComponent(id)}`, { after }),
   tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch)],
   render({ data, params, now }) {
     if (data === null) {

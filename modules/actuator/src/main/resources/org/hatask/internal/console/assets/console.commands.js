@@ -7,6 +7,11 @@ import { number, plural } from './console.text.js';
 /** The running command for all matching tasks, or null. */
 let bulk = null;
 
+const HINTS_FOR_NO_MATCH = {
+  Cancel: ' To cancel failed tasks, select Failed.',
+  Dismiss: ' A task that halts an ordered key must be retried or cancelled.',
+};
+
 /** The name of a table's last column. Like all buttons, the column is omitted if the endpoint is read-only. */
 export const commandsColumn = commands && 'Commands';
 
@@ -64,7 +69,7 @@ export function bulkCommand({ verb, effect, filter }) {
 async function changeAll(verb, effect, request) {
   const { count, asOf } = await countMatches(verb, request);
   if (count === 0 && !bulk.stopped) {
-    return ['', `${verb} all: the command applies to no task of this filter.${verb === 'Cancel' ? ' To cancel failed tasks, select Failed.' : ''}`];
+    return ['', `${verb} all: the command applies to no task of this filter.${HINTS_FOR_NO_MATCH[verb] ?? ''}`];
   }
   $('notice').hidden = true;
   const subject = plural(count, 'task', 'tasks');

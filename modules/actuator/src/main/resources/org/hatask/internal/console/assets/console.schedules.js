@@ -11,7 +11,7 @@ import { duration, isoMillis, moment, number, plural, since } from './console.te
 const LISTED = 200;
 const RUNS = 20;
 /** The marks below the bars of a strip, so that an outcome does not depend on color. */
-const MARKS = { ok: '✓', bad: '✕', warn: '!', quiet: '–', info: '…' };
+const MARKS = { ok: '✓', bad: '✕', warn: '!', quiet: '–', info: '…', unknown: '?' };
 
 export const schedulesView = {
   title: () => 'Schedules',
@@ -51,15 +51,17 @@ function list({ schedules, paused, cutOff }, name, now) {
       schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error)),
     actionCell(mainCommands(schedule, paused.includes(schedule.task)))));
   return section({ id: 'schedules', title: name ? `Schedules of ${name}` : 'All schedules', note: cutOff && `the first ${number(schedules.length)}` },
-    rows.length === 0 ? empty('No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.')
+    rows.length === 0 && cutOff ? empty('This name has no schedule among the first thousand schedules. Further schedules are not searched.')
+      : rows.length === 0 ? empty('No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.')
       : table('Schedules', ['Schedule', 'Next', 'Last run', '#Runs', 'Recent runs', commandsColumn], rows));
 }
 
 /** Returns the recent runs, the newest first. A run that has started a batch lasts as long as the batch, and has the batch's outcome. */
-function runsOf({ recentRuns, batches = [] }, now) {
+function runsOf({ recentRuns, batches = [], startsBatch }, now) {
   return recentRuns.map((run, i) => {
     const batch = run.outcome === 'SUCCEEDED' && batches[i];
-    const { tone, outcome } = batch ? outcomeOf(batch) : { tone: toneOf(run.outcome), outcome: run.outcome };
+    const { tone, outcome } = batch ? outcomeOf(batch)
+      : run.outcome === 'SUCCEEDED' && startsBatch ? { tone: 'unknown', outcome: 'STARTED A BATCH' } : { tone: toneOf(run.outcome), outcome: run.outcome };
     const millis = batch ? (batch.endedAt ? Date.parse(batch.endedAt) : now) - Date.parse(run.startedAt) : isoMillis(run.duration);
     return { ...run, outcome, batch, millis: Math.max(0, millis), tone: tone === 'ok' && run.attempts > 1 ? 'warn' : tone };
   });
@@ -151,6 +153,7 @@ function scheduleCommand(schedule, options) {
 
 /** If the whole name is paused, only a command without the schedule's id resumes the schedule. */
 function mainCommands(schedule, isNamePaused) {
+  const scope = isNamePaused || !schedule.id ? ` This applies to all schedules and durable tasks of the name ${schedule.task}.` : '';
   return [
     scheduleCommand(schedule, {
       verb: 'Run', label: 'Run now', effect: 'The task runs now, in addition to its scheduled times.',
@@ -158,8 +161,8 @@ function mainCommands(schedule, isNamePaused) {
     }),
     schedule.paused
       ? scheduleCommand(isNamePaused ? { task: schedule.task } : schedule,
-        { verb: 'Resume', effect: 'The schedule continues. Missed runs follow the misfire policy of the task.' })
-      : scheduleCommand(schedule, { verb: 'Pause', effect: 'No run starts until the schedule is resumed.' }),
+        { verb: 'Resume', effect: `The schedule continues. Missed runs follow the misfire policy of the task.${scope}` })
+      : scheduleCommand(schedule, { verb: 'Pause', effect: `No run starts until the schedule is resumed.${scope}` }),
   ];
 }
 
@@ -177,5 +180,6 @@ function furtherCommands(schedule) {
 }
 
 function dismissCommand(schedule) {
-  return scheduleCommand(schedule, { verb: 'Dismiss', effect: 'The status stops reporting the failed run. The run is not repeated.' });
+  const scope = schedule.id ? '' : ` This applies to all schedules of the name ${schedule.task}.`;
+  return scheduleCommand(schedule, { verb: 'Dismiss', effect: `The status stops reporting the failed run. The run is not repeated.${scope}` });
 }

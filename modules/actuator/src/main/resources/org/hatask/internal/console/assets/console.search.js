@@ -20,19 +20,16 @@ export const searchView = {
     byKey: q.length <= MAX_KEY && await read('/durable', { key: q, limit: PAGE }),
     batch: BATCH_ID.test(q) && await read(`/batches/${q}`),
     run: RUN_ID.test(q) && await read(`/durable/${RUN_ID.exec(q)[1]}`),
-    schedules: await read('/schedules', { task: q, limit: PAGE }),
   },
   render: ({ report, params: { q = '' }, data, now }) => data && results(report, q, data, now),
 };
 
-function results(report, text, { byId, byKey, batch, run, schedules }, now) {
+function results(report, text, { byId, byKey, batch, run }, now) {
   const names = [...new Set([...report.tasks.map(task => task.name), ...Object.keys(byId?.byTask ?? {})])]
     .filter(name => name.toLowerCase().includes(text.toLowerCase())).sort();
-  const scheduled = run?.schedule !== undefined ? [{ task: run.task.task, id: run.schedule }] : schedules?.schedules ?? [];
   const sections = [
     batch && section({ id: 'by-batch', title: 'Batch with this id' }, link(batchUrl(batch.batch.id), batch.batch.id)),
-    scheduled.length > 0 && section({ id: 'by-schedule', title: 'Schedules' },
-      chips('Schedules', scheduled.map(({ task, id }) => ({ text: id ? `${task}, ${id}` : task, href: scheduleUrl(task, id) })))),
+    run?.schedule !== undefined && section({ id: 'by-schedule', title: 'Schedule of this run' }, link(scheduleUrl(run.task.task, run.schedule), run.task.task)),
     byId?.tasks.length > 0 && section({ id: 'by-id', title: 'Task with this id' }, taskTable(byId.tasks, now)),
     names.length > 0 && section({ id: 'by-name', title: 'Names' }, chips('Names', names.map(name => ({ text: name, href: url('tasks', { name }) })))),
     byKey?.tasks?.length > 0 && section(

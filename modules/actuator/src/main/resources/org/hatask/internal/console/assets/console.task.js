@@ -1,6 +1,6 @@
 // The view of one durable task, and the table of tasks that other views share.
 
-import { read } from './console.actuator.js';
+import { readSubject } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h } from './console.dom.js';
 import { cell, code, empty, facts, failed, figure, link, longCell, rowHeader, section, stateBadge, table, unknown } from './console.parts.js';
@@ -10,7 +10,7 @@ import { moment, since } from './console.text.js';
 export const taskView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('tasks'), text: 'Tasks' }),
-  load: ({ id }) => read(`/durable/${encodeURIComponent(id)}`),
+  load: ({ id }) => readSubject(`/durable/${encodeURIComponent(id)}`),
   tools: ({ data }) => data && [stateBadge(data.task.state), data.schedule === undefined && taskCommands(data.task)],
   render({ data, now }) {
     if (data === null) {

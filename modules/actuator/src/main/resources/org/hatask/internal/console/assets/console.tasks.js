@@ -33,6 +33,8 @@ export const tasksView = {
       durable,
       errors: hasOnlyFailures(filter) && await read('/errors', filter),
       activity: (params.name ? !params.error : !isFiltered(params)) && await loadActivity(params.name),
+      // The failures of a name describe only the newest one, which may be a task or another schedule.
+      failedSchedules: durable.failures.some(({ task }) => task === params.name) && await read('/schedules', { task: params.name, state: 'failed', limit: PAGE }),
       limits: !isFiltered(params) && await read('/limits'),
     };
   },
@@ -44,7 +46,7 @@ export const tasksView = {
     // A name that was never stored belongs to direct calls or a schedule.
     const hasList = durable && (!params.name || params.name in durable.byTask || durable.tasks.length > 0 || params.state);
     const sections = [
-      durable && failedSchedules(durable, params.name),
+      durable && failedSchedules(durable, data.failedSchedules?.schedules, params.name),
       isIndex && durable && names(durable, activity),
       errors?.groups?.length > 0 && errorGroups(errors, params, now),
       params.name && activity && section({ id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' }, charts(activity, now)),
@@ -88,8 +90,11 @@ export function unresolvedCount({ failures }) {
 
 function nameTools(name, { byTask, paused }) {
   const forName = (verb, effect) => command({ verb, subject: name, effect, path: '/durable', body: () => ({ task: name }) });
-  return paused.includes(name) ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
-    : name in byTask && forName('Pause', 'No task of this name starts until you resume the name. Running tasks continue, and new tasks are stored.');
+  return [
+    !(name in byTask) && link(url('schedules', { name }), 'Schedules of this name'),
+    paused.includes(name) ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
+      : name in byTask && forName('Pause', 'No task of this name starts until you resume the name. Running tasks continue, and new tasks are stored.'),
+  ];
 }
 
 function names(durable, activity) {
@@ -120,10 +125,11 @@ function storeNote(durable) {
 // ---- Errors
 
 /** Renders links to the failed schedules, which count as failures of a name but are in no list of tasks. */
-function failedSchedules({ failures }, name) {
-  const all = failures.filter(({ task, schedule }) => typeof schedule === 'string' && (!name || task === name));
+function failedSchedules({ failures }, ofName, name) {
+  const all = ofName?.length > 0 ? ofName.map(({ task, id }) => ({ task, schedule: id }))
+    : failures.filter(({ task, schedule }) => typeof schedule === 'string' && (!name || task === name));
   return all.length > 0 && section({ id: 'failed-schedules', title: 'Failed schedules' },
-    chips('Failed schedules', all.map(({ task, schedule }) => ({ text: task, href: scheduleUrl(task, schedule) }))));
+    chips('Failed schedules', all.map(({ task, schedule }) => ({ text: schedule ? `${task}, ${schedule}` : task, href: scheduleUrl(task, schedule) }))));
 }
 
 function errorGroups({ groups, types, omitted, next }, params, now) {
@@ -150,8 +156,8 @@ function list(durable, errors, params, now) {
   const { state: current } = filterOf(params);
   const choices = [['Open or failed', OPEN_OR_FAILED], ...Object.entries(COLUMNS), ['All', ALL]].map(([text, state]) => ({
     text, current: state === current, href: url('tasks', { name, key, state: state === ALL ? 'all' : state }),
-    // The store does not count by key.
-    count: !key && countOf(durable, state, name),
+    // The store counts only by name and state.
+    count: !key && !params.error && !params.unresolved && countOf(durable, state, name),
   }));
   const conditions = conditionsOf(params, errors);
   const hasTasks = durable.tasks.length > 0 || Boolean(durable.next);
@@ -187,6 +193,6 @@ function bulkCommands(params, conditions) {
     // Cancelling a FAILED task releases its ordered key, so the filter must ask for failures.
     forStates('Cancel', hasOnlyFailures(filter) ? FAILED : UNFINISHED,
       'The tasks are not executed again, and running attempts are asked to stop. Halted keys continue. This cannot be undone.'),
-    forStates('Dismiss', FAILED, 'The status stops reporting these failures. No task runs again.'),
+    forStates('Dismiss', FAILED, 'The status stops reporting these failures. No task runs again. A failure that halts an ordered key stays.'),
   ];
 }
