@@ -23,7 +23,7 @@ final class ThrowableShape extends Shape {
     static final String CAUSE = ".cause";
     /**
      * The JSON member for the result of {@code getMessage}, if that differs from the first argument. Reading ignores the
-     * member. It lets the console show the message without the exception's class.
+     * member. It lets the console show the message without loading the exception's class.
      */
     private static final String MESSAGE = ".message";
 
