@@ -100,7 +100,7 @@ class AlertsIT extends ProcessTest {
         sql("UPDATE ha_task SET arguments = '[1, 2]'");
         sql("UPDATE ha_task SET state = 'OF_TOMORROW' WHERE id = (SELECT MIN(id) FROM ha_task)");
         post(n1, "/actuator/ha/durable", "{\"action\": \"resume\", \"task\": \"trouble.durable\"}");
-        until(() -> {}, "HaTasksFailed", "HaDurableTasksParked", "HaDurableRecordsUnreadable");
+        until(() -> {}, "HaTasksFailed", "HaDurableTasksParked", "HaDurableRecordsUnreadable", "HaNeedsAttention");
         page.awaitText("#view", "PARKED", "1 record could not be read");
     }
 
