@@ -20,8 +20,9 @@ import org.hatask.StaleEpochException;
  * }
  * }</pre>
  *
- * <p>Pass the fence before the transaction reads anything. Otherwise MySQL at repeatable read shows the data from before the wait. A
- * rejected transaction cannot commit, even if the caller catches the exception.
+ * <p>Pass the fence before the transaction reads anything. Otherwise MySQL at repeatable read shows the data from before the wait.
+ * After any failure of a {@code pass} method, the transaction cannot commit: if the caller catches the exception, the commit throws it
+ * again. Only code that runs during the commit, such as a {@code BEFORE_COMMIT} listener, must not catch the exception.
  *
  * <p>Inject the bean of this type, or use the {@link Factory} for another data source. A fence is thread-safe. Fences work with every
  * Spring transaction manager that binds its connection to the {@link DataSource}: JDBC, JPA and JTA.

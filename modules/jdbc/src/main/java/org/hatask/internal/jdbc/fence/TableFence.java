@@ -128,15 +128,21 @@ public final class TableFence implements JdbcFence, InitializingBean {
 
     @Override
     public long pass(String name) {
-        long epoch = currentEpoch();
-        // The epochs of two partitions are unrelated, so each partition has its own row.
-        String partition = TaskContext.find().map(TaskContext::partition).orElse("");
-        pass(partition.isEmpty() ? name : requireName(name) + "/" + partition, epoch);
-        return epoch;
+        return preventCommitOnFailure(() -> {
+            long epoch = currentEpoch();
+            // The epochs of two partitions are unrelated, so each partition has its own row.
+            String partition = TaskContext.find().map(TaskContext::partition).orElse("");
+            return raise(partition.isEmpty() ? name : requireName(name) + "/" + partition, epoch);
+        });
     }
 
     @Override
     public void pass(String name, long epoch) {
+        preventCommitOnFailure(() -> raise(name, epoch));
+    }
+
+    /** Stores the epoch in the fence's row, which stays locked until the transaction ends. Returns the epoch. */
+    private long raise(String name, long epoch) {
         requireName(name);
         if (epoch < 0) {
             throw new IllegalArgumentException("The epoch is " + epoch + " but must be zero or more.");
@@ -156,9 +162,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
             } finally {
                 waiter.leave();
             }
-        } catch (StaleEpochException | FenceBlockedException e) {
-            preventCommit(e);
-            throw e;
+            return epoch;
         } catch (BadSqlGrammarException e) {
             throw tableProblem(e.getSQLException(), e);
         }
@@ -321,14 +325,21 @@ public final class TableFence implements JdbcFence, InitializingBean {
         return rejection;
     }
 
-    /** Makes the commit fail, even if the application catches the exception and continues. */
-    private static void preventCommit(RuntimeException rejection) {
-        register(new TransactionSynchronization() {
-            @Override
-            public void beforeCommit(boolean readOnly) {
-                throw rejection;
+    /** Runs the pass. If the pass fails, the commit fails too, even if the application catches the exception. */
+    private static long preventCommitOnFailure(LongSupplier pass) {
+        try {
+            return pass.getAsLong();
+        } catch (RuntimeException | Error failure) {
+            if (TransactionSynchronizationManager.isActualTransactionActive()) {
+                register(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCommit(boolean readOnly) {
+                        throw failure;
+                    }
+                });
             }
-        });
+            throw failure;
+        }
     }
 
     private static void register(TransactionSynchronization synchronization) {

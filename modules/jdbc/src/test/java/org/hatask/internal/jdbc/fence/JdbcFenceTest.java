@@ -4,17 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Named.named;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.spi.JdbcFence;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -88,6 +95,45 @@ class JdbcFenceTest {
                 .withMessage("deposed");
         assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM ha_fence", Long.class))
                 .isZero();
+    }
+
+    static Stream<Named<ThrowingConsumer<JdbcFence>>> failingPasses() {
+        Context deposed = new Context(OptionalLong.of(7), false);
+        Context worker = new Context(OptionalLong.empty(), true);
+        return Stream.of(
+                named("deposed master", fence -> TaskContext.callWith(deposed, fence::pass)),
+                named("deposed master, named fence", fence -> TaskContext.callWith(deposed, () -> fence.pass("books"))),
+                named("task without an epoch", fence -> TaskContext.callWith(worker, fence::pass)),
+                named("outside a task", JdbcFence::pass),
+                named("blank name", fence -> fence.pass(" ", 7)),
+                named("negative epoch", fence -> fence.pass("books", -1)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("failingPasses")
+    void aTransactionThatCatchesAFailureOfTheFenceCannotCommit(ThrowingConsumer<JdbcFence> pass) {
+        assertThatNothingCommitsAfter(pass);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DROP TABLE ha_fence", "ALTER TABLE ha_fence ALTER COLUMN name VARCHAR(1)"})
+    void aTransactionThatCatchesAnSqlErrorOfTheFenceCannotCommit(String damage) {
+        jdbc.execute(damage);
+        assertThatNothingCommitsAfter(damaged -> damaged.pass("books", 7));
+    }
+
+    private void assertThatNothingCommitsAfter(ThrowingConsumer<JdbcFence> pass) {
+        jdbc.execute("DROP TABLE IF EXISTS entry");
+        jdbc.execute("CREATE TABLE entry (amount INT)");
+        AtomicReference<Throwable> caught = new AtomicReference<>();
+
+        Throwable atCommit = catchThrowable(() -> transaction.executeWithoutResult(status -> {
+            caught.set(catchThrowable(() -> pass.accept(fence)));
+            jdbc.update("INSERT INTO entry VALUES (1)");
+        }));
+
+        assertThat(jdbc.queryForList("SELECT amount FROM entry")).isEmpty();
+        assertThat(atCommit).isSameAs(caught.get());
     }
 
     @Test
