@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -173,9 +174,12 @@ final class FenceLock {
     }
 
     private LockState terminate(List<FenceWriter> stale, long passes) {
+        List<FenceWriter> terminated = new ArrayList<>();
         for (FenceWriter writer : stale) {
             try {
-                terminateSession(writer.session());
+                if (terminateSession(writer)) {
+                    terminated.add(writer);
+                }
             } catch (SQLException e) {
                 return new Held(
                         passes,
@@ -186,27 +190,31 @@ final class FenceLock {
                                 + privilege() + " to this node's user.");
             }
         }
-        return new LockState.Terminated(stale);
+        return terminated.isEmpty() ? new LockState.Free() : new LockState.Terminated(terminated);
     }
 
-    private void terminateSession(long session) throws SQLException {
+    /** Returns false if the writer's transaction has already ended. */
+    private boolean terminateSession(FenceWriter writer) throws SQLException {
         if (database == Database.POSTGRESQL) {
-            // The statement checks the locks again. Otherwise, after a pause of this node, it could terminate a later
+            // The statement checks the epoch again. Otherwise, after a pause of this node, it could terminate a later
             // transaction of the session.
-            String sql = "SELECT CAST(pg_terminate_backend(pid) AS INT) " + FROM_LOCK_OWNERS + " AND pid = :session";
+            String sql = "SELECT CAST(pg_terminate_backend(pid) AS INT) " + FROM_LOCK_OWNERS
+                    + " AND pid = :session AND ((high << 32) | low) = :epoch";
             Map<String, Object> parameters = parameters();
-            parameters.put("session", session);
-            query(sql, parameters);
-            return;
+            parameters.putAll(Map.of("session", writer.session(), "epoch", writer.epoch()));
+            return !query(sql, parameters).isEmpty();
         }
+        // KILL takes no condition. The last read of uncommittedWriter has just checked the session and the epoch.
         try {
             execute((database == Database.MYSQL ? "KILL CONNECTION %s" : "SELECT ABORT_SESSION(%s)")
-                    .formatted(session));
+                    .formatted(writer.session()));
+            return true;
         } catch (SQLException e) {
             // ER_NO_SUCH_THREAD: the session has already ended.
             if (database != Database.MYSQL || e.getErrorCode() != 1094) {
                 throw e;
             }
+            return false;
         }
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
  */
 sealed interface LockState {
 
-    /** No transaction holds the lock. */
+    /** No transaction holds the lock, or its holder has ended during the inspection. */
     record Free() implements LockState {}
 
     /**

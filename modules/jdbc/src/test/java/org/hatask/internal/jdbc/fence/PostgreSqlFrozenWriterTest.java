@@ -3,17 +3,21 @@ package org.hatask.internal.jdbc.fence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.InterceptedDataSource;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
@@ -43,6 +47,38 @@ class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
     void createGuest() {
         admin.execute("DO $$ BEGIN CREATE USER guest; EXCEPTION WHEN duplicate_object THEN END $$");
         admin.execute("GRANT ALL ON ha_fence, entry TO guest");
+    }
+
+    /** Behind a pooler, or after a new election, the session of a former master soon serves the current master. */
+    @Test
+    void aSessionThatPassesWithTheCurrentEpochDuringTheInspectionIsNotEnded() throws Exception {
+        try (Connection session = former.dataSource.getConnection()) {
+            Node writer = new Node(new SingleConnectionDataSource(session, true));
+            CompletableFuture<Void> passed = new CompletableFuture<>();
+            CompletableFuture<Void> inspected = new CompletableFuture<>();
+            CompletableFuture<Void> stale = writer.start("a", 1, () -> {
+                passed.complete(null);
+                inspected.join();
+            });
+            assertThat(passed).succeedsWithin(SOON);
+            AtomicInteger statements = new AtomicInteger();
+            DataSource pausedBeforeTermination = new InterceptedDataSource(former.dataSource, () -> {
+                // The first two statements read the row and the owners of its lock.
+                if (statements.incrementAndGet() == 3) {
+                    inspected.complete(null);
+                    stale.join();
+                    writer.freeze("a", 2);
+                }
+            });
+
+            try (Connection inspector = pausedBeforeTermination.getConnection()) {
+                FenceLock lock = new FenceLock(inspector, FenceLock.dialect(database(), "ha_fence"), "a");
+
+                assertThat(lock.inspectAndTerminateStale(2)).isInstanceOf(LockState.Free.class);
+                assertThat(lock.inspectAndTerminateStale(2)).isInstanceOf(LockState.Held.class);
+                assertThat(session.isValid(10)).isTrue();
+            }
+        }
     }
 
     @Test
