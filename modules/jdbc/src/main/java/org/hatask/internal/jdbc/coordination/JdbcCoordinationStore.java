@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -35,7 +36,6 @@ import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.coordination.CoordinationTables.VersionProbe;
-import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.text.Durations;
@@ -245,11 +245,12 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     }
 
     /**
-     * Returns the fallback result for a failed request. A failed statement was already logged; an {@link Error} comes
-     * from code on the loop and is reported here.
+     * Returns the fallback result for a failed request. An {@link SQLException} was already logged; any other failure
+     * comes from code on the loop and is reported here.
      */
     private <T extends @Nullable Object> T fallbackAfterFailure(Throwable error, T result) {
-        if (FirstError.isError(error)) {
+        Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+        if (!(cause instanceof SQLException)) {
             loop.reportFailure(null, error);
         }
         return result;
@@ -277,7 +278,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
         String text = "a coordination statement failed in the database at " + settings.address() + " (data source "
                 + settings.dataSourceName() + "): " + error.getMessage();
         if (problems.show(PROBLEM_KEY, text)) {
-            log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text);
+            Throwable unexpected = error instanceof SQLException ? null : error;
+            log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text, unexpected);
         }
         if (session != null) {
             session = null;
@@ -310,7 +312,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                             statementSentNanos = null;
                             if (error != null) {
                                 onStatementFailed(error);
-                                return response.completeExceptionally(error);
+                                return response.completeExceptionally(new SQLException(error));
                             }
                             return response.complete(value);
                         },

@@ -13,6 +13,9 @@ import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 class StatementErrorTest {
@@ -47,6 +50,23 @@ class StatementErrorTest {
                             .get(30, TimeUnit.SECONDS)
                             .isDone())
                     .isTrue();
+            assertThat(store.loop().check()).isNull();
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void exceptionInAStepOnTheLoopIsLogged(CapturedOutput output) {
+        try (JdbcCoordinationStore store = newStore()) {
+            store.addListener(new Store.SessionListener() {
+                @Override
+                public void onConnected(StoreSession session) {
+                    throw new IllegalStateException("injected");
+                }
+            });
+            store.start();
+
+            await().untilAsserted(() -> assertThat(output).contains("IllegalStateException: injected"));
             assertThat(store.loop().check()).isNull();
         }
     }
