@@ -32,7 +32,7 @@ import java.lang.annotation.Target;
  *
  * <p><b>Threads.</b> A direct call blocks the caller until the task has finished, unless the method returns a future or a
  * {@code Mono}. The method does not share the caller's transaction or thread. Several calls may run at the same time. Each
- * subscription to a {@code Mono} is a separate call.
+ * subscription to a {@code Mono} is a separate call. A callback on the result may block, and then occupies one thread.
  *
  * <p><b>User.</b> With Spring Security, the method runs with a copy of the caller's {@code Authentication}, in which credentials are
  * null or {@code [PROTECTED]}. Credentials are values with names such as {@code password}, {@code secret}, {@code salt}, {@code apiKey}

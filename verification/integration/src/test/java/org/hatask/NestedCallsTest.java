@@ -2,16 +2,16 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
-import jakarta.persistence.EntityManagerFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -24,35 +24,32 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.mock.web.MockHttpServletRequest;
-import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
-import org.springframework.orm.jpa.SharedEntityManagerCreator;
-import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
-import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
-import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.web.context.request.ServletWebRequest;
-import org.springframework.web.context.request.WebRequest;
 import reactor.core.publisher.Mono;
 
-/** Tasks call tasks on two nodes with default limits. The calls finish, or fail with a clear error long before their timeout. */
+/** Tasks call tasks on two nodes with default limits. Only a deadlock on the application's resources lasts until a timeout. */
 @HaClusterTest(
         nodes = 2,
         classes = NestedCallsTest.Application.class,
         // A node that counts as slow would lose its keys.
         properties = {"ha.dispatch.balance=consistent-hash", "ha.failure-detection.slow-after=25s"})
+@ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 class NestedCallsTest {
 
@@ -83,15 +80,6 @@ class NestedCallsTest {
         @Bean
         DataSourceTransactionManager transactionManager(DataSource database) {
             return new DataSourceTransactionManager(database);
-        }
-
-        @Bean
-        LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource database) {
-            LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-            factory.setDataSource(database);
-            factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-            factory.setManagedTypes(PersistenceManagedTypes.of());
-            return factory;
         }
 
         @Bean
@@ -168,6 +156,10 @@ class NestedCallsTest {
             return left == 0 ? 0 : 1 + call(other(key), way, left - 1);
         }
 
+        private static Executor threadsWithContext() {
+            return TaskContext.find().map(context -> context.wrap(THREADS)).orElse(THREADS);
+        }
+
         int call(String key, Way way, int left) {
             Desk desk = proxy();
             return switch (way) {
@@ -179,7 +171,7 @@ class NestedCallsTest {
                             .thenCompose(same -> desk.hopLater(same, way, left))
                             .join();
                 case OWN_THREAD ->
-                    CompletableFuture.supplyAsync(() -> desk.hop(key, way, left), THREADS)
+                    CompletableFuture.supplyAsync(() -> desk.hop(key, way, left), threadsWithContext())
                             .join();
             };
         }
@@ -208,26 +200,19 @@ class NestedCallsTest {
             proxy().forever(changeNode ? other(key) : key, changeNode);
         }
 
-        @HaTask
-        public synchronized void locked(@TaskKey String key, boolean again) {
-            if (again) {
-                proxy().locked(key, false);
+        @HaTask(timeout = "2s")
+        public void locked(@TaskKey String key) {
+            synchronized (Desk.class) {
+                // Only needs the lock.
             }
         }
 
-        @HaTask
+        @HaTask(timeout = "2s")
         public String needsALazyBean(@TaskKey String key) {
             return beans.getBean("lazyBean", String.class);
         }
 
-        @HaTask
-        @Transactional
-        public void outerTransaction(@TaskKey String key, boolean changeNode) {
-            meet();
-            proxy().innerTransaction(changeNode ? other(key) : key);
-        }
-
-        @HaTask
+        @HaTask(timeout = "2s")
         @Transactional
         public void innerTransaction(@TaskKey String key) {}
 
@@ -277,7 +262,7 @@ class NestedCallsTest {
     @EnumSource
     void moreCallsThanThreadsThatCallTheOtherNodeAllFinish(Way way) throws Exception {
         together = new CountDownLatch(2 * CALLS / 3);
-        int hops = way == Way.OWN_THREAD ? 1 : 7;
+        int hops = 7;
 
         for (Future<Integer> call : fromBothNodes(CALLS, node -> desk(node).call(KEYS[1 - node], way, hops))) {
             assertThat(call.get()).isEqualTo(hops);
@@ -326,77 +311,37 @@ class NestedCallsTest {
         assertThat(calls).allSatisfy(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(60)));
     }
 
-    @Test
-    void aTaskThatNeedsALockOfItsCallerFailsTheCall() {
-        assertThatThrownBy(() -> desk(0).locked(KEYS[0], true))
-                .hasMessageContaining("deadlock")
-                .hasMessageContaining("which its caller holds");
-    }
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aTaskThatNeedsALockOfItsCallerTimesOutAndItsStackIsLogged(int node, CapturedOutput log) {
+        synchronized (Desk.class) {
+            assertThatThrownBy(() -> desk(0).locked(KEYS[node])).isInstanceOf(TaskTimeoutException.class);
 
-    @Test
-    void aTaskThatNeedsANewBeanWhileItsCallerIsBeingCreatedFailsTheCall() {
-        assertThatThrownBy(() -> nodes.node("n1").context().getBean("callsATask"))
-                .hasMessageContaining("not while Spring creates a bean");
-    }
-
-    @Test
-    void nestedTransactionsThatExhaustThePoolFailWithTheReason() throws Exception {
-        for (boolean changeNode : List.of(false, true)) {
-            together = new CountDownLatch(20);
-            int refused = 0;
-            for (Future<Object> call : fromBothNodes(12, node -> {
-                desk(node).outerTransaction(KEYS[node], changeNode);
-                return null;
-            })) {
-                try {
-                    call.get();
-                } catch (ExecutionException e) {
-                    assertThat(e).cause().hasMessageContaining("all connections of the pool are held");
-                    refused++;
-                }
-            }
-            assertThat(refused).isPositive();
+            await().untilAsserted(() -> assertThat(log).containsPattern("is:\\s+at .*Desk.locked"));
         }
     }
 
     @Test
-    void transactionsOfBothNodesThatWaitForEachOthersPoolFailWithTheReason() throws Exception {
+    void aTaskThatNeedsANewBeanWhileItsCallerIsBeingCreatedTimesOut() {
+        assertThatThrownBy(() -> nodes.node("n1").context().getBean("callsATask"))
+                .hasRootCauseInstanceOf(TaskTimeoutException.class);
+    }
+
+    @Test
+    void aTaskWhoseCallersHoldAllConnectionsTimesOutAndItsStackIsLogged(CapturedOutput log) throws Exception {
         together = new CountDownLatch(20);
         List<Future<Object>> calls = fromBothNodes(10, node -> {
             PlatformTransactionManager manager = nodes.node("n" + (node + 1)).bean(PlatformTransactionManager.class);
             new TransactionTemplate(manager).executeWithoutResult(status -> {
                 Desk.meet();
-                desk(node).innerTransaction(KEYS[1 - node]);
+                desk(node).innerTransaction(KEYS[node]);
             });
             return null;
         });
 
-        assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::get)
-                .hasMessageContaining("all connections of the pool are held"));
-    }
-
-    @Test
-    void requestsWithOpenInViewThatExhaustThePoolFailWithTheReason() throws Exception {
-        together = new CountDownLatch(20);
-        List<Future<Object>> calls = fromBothNodes(10, node -> {
-            EntityManagerFactory factory = nodes.node("n" + (node + 1)).bean(EntityManagerFactory.class);
-            OpenEntityManagerInViewInterceptor view = new OpenEntityManagerInViewInterceptor();
-            view.setEntityManagerFactory(factory);
-            WebRequest request = new ServletWebRequest(new MockHttpServletRequest());
-            view.preHandle(request);
-            try {
-                SharedEntityManagerCreator.createSharedEntityManager(factory)
-                        .createNativeQuery("SELECT 1")
-                        .getResultList();
-                Desk.meet();
-                desk(node).innerTransaction(KEYS[node]);
-                return null;
-            } finally {
-                view.afterCompletion(request, null);
-            }
-        });
-
-        assertThat(calls).anySatisfy(call -> assertThatThrownBy(call::get).hasMessageContaining("open-in-view"));
+        assertThat(calls)
+                .anySatisfy(call -> assertThatThrownBy(call::get).hasCauseInstanceOf(TaskTimeoutException.class));
+        assertThat(log).contains("HikariDataSource.getConnection");
     }
 
     @Test

@@ -424,7 +424,7 @@ public class HaAutoConfiguration {
                         dispatcher::totals,
                         beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0,
                         threads.callbacks(),
-                        event -> threads.callbacks().execute(() -> events.publish(event))));
+                        events::publish));
         node.setBeforeLeaving(manager::finish);
         return manager;
     }
@@ -497,19 +497,22 @@ public class HaAutoConfiguration {
 
     @Bean
     RoleReadiness haRoleReadiness(
-            HaProperties properties, ClusterState cluster, MasterRole role, ConfigurableApplicationContext context) {
+            HaProperties properties,
+            ClusterState cluster,
+            MasterRole role,
+            ConfigurableApplicationContext context,
+            HaThreads threads) {
         boolean onlyMasterAcceptsTraffic = properties.topology() == HaProperties.Topology.PRIMARY_BACKUP;
-        RoleReadiness readiness =
-                new RoleReadiness(context, cluster, () -> !onlyMasterAcceptsTraffic || role.isActive());
+        RoleReadiness readiness = new RoleReadiness(
+                context, cluster, () -> !onlyMasterAcceptsTraffic || role.isActive(), threads.readiness());
         cluster.addListener(readiness);
         return readiness;
     }
 
     @Bean(initMethod = "start")
     MembershipMonitor haMembershipMonitor(
-            Store store, ClusterState cluster, LinkTransport transport, RoleReadiness readiness, HaThreads threads) {
-        return new MembershipMonitor(store, cluster, transport::links, Clock.systemUTC(), () -> threads.events()
-                .execute(readiness::update));
+            Store store, ClusterState cluster, LinkTransport transport, RoleReadiness readiness) {
+        return new MembershipMonitor(store, cluster, transport::links, Clock.systemUTC(), readiness::update);
     }
 
     @Bean

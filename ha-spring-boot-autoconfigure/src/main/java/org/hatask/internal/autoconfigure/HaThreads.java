@@ -1,8 +1,9 @@
 package org.hatask.internal.autoconfigure;
 
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import org.hatask.internal.execute.CallbackThreads;
 import org.hatask.internal.execute.DaemonThreads;
-import org.hatask.internal.execute.GrowingPool;
 
 /**
  * Holds the shared executors of HA Task. They are not beans themselves, because Spring Boot creates the application's
@@ -11,25 +12,29 @@ import org.hatask.internal.execute.GrowingPool;
  * @param events a single thread, so that cluster events are published in order
  * @param duties a single thread that starts and stops the work that only the master does, when this node becomes or
  *     ceases to be master
+ * @param readiness a single thread that calls the application's listeners for changes of the readiness
  * @param callbacks runs the later steps of asynchronous calls, and the callbacks that the application attaches to
  *     their futures
  */
-record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService callbacks) implements AutoCloseable {
-
-    private static final int CALLBACK_THREADS =
-            Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
+record HaThreads(ExecutorService events, ExecutorService duties, ExecutorService readiness, CallbackThreads callbacks)
+        implements AutoCloseable {
 
     static HaThreads start() {
+        ThreadPoolExecutor readiness = DaemonThreads.newSerialExecutor("ha-readiness-");
+        // Queued cluster events may still request an update after the shutdown.
+        readiness.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         return new HaThreads(
                 DaemonThreads.newSerialExecutor("ha-events-"),
                 DaemonThreads.newSerialExecutor("ha-duties-"),
-                new GrowingPool(CALLBACK_THREADS, "ha-callback-"));
+                readiness,
+                new CallbackThreads());
     }
 
     @Override
     public void close() {
         events.shutdown();
         duties.shutdown();
-        callbacks.shutdown();
+        readiness.shutdown();
+        callbacks.close();
     }
 }

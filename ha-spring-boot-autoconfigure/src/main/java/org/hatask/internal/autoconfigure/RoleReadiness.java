@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
@@ -24,6 +25,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
     private final BooleanSupplier roleAcceptsTraffic;
+    private final Executor publisher;
     private boolean started;
     private boolean stopping;
     private boolean publishedReady = true;
@@ -32,11 +34,17 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
      * Creates the listener.
      *
      * @param roleAcceptsTraffic whether the current role of this node accepts traffic
+     * @param publisher publishes the changes, and may be blocked by the application's listeners
      */
-    RoleReadiness(ConfigurableApplicationContext context, ClusterState cluster, BooleanSupplier roleAcceptsTraffic) {
+    RoleReadiness(
+            ConfigurableApplicationContext context,
+            ClusterState cluster,
+            BooleanSupplier roleAcceptsTraffic,
+            Executor publisher) {
         this.context = context;
         this.cluster = cluster;
         this.roleAcceptsTraffic = roleAcceptsTraffic;
+        this.publisher = publisher;
     }
 
     /**
@@ -58,7 +66,7 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
     private synchronized void applicationStarted() {
         started = true;
         publishedReady = true;
-        update();
+        publishIfChanged();
     }
 
     @Override
@@ -66,8 +74,13 @@ final class RoleReadiness implements ClusterListener, SmartInitializingSingleton
         update();
     }
 
+    /** Updates the readiness without blocking. */
+    void update() {
+        publisher.execute(this::publishIfChanged);
+    }
+
     /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */
-    synchronized void update() {
+    private synchronized void publishIfChanged() {
         ClusterView view = cluster.view();
         // DRAINING means that the node is shutting down, and DRAINED that an operator has taken it out of service.
         stopping |= view.self().state() == NodeState.DRAINING;

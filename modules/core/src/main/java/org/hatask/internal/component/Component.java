@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.hatask.internal.component.ComponentStatus.ComponentState;
+import org.hatask.internal.execute.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -277,9 +277,8 @@ final class Component {
         }
         enter(ComponentState.STOPPING, status.epoch(), status.problem());
         setStopping(true);
-        CompletableFuture<Void> finished = current.close()
-                .completeOnTimeout(null, limit.toNanos(), TimeUnit.NANOSECONDS)
-                .thenRun(current::interrupt);
+        CompletableFuture<Void> finished =
+                Timeouts.completeAfter(current.close(), null, limit.toNanos()).thenRun(current::interrupt);
         Object instance = bean;
         if (instance != null) {
             guarded(current, () -> host.marked().schedules().cancel(definition.name(), instance));

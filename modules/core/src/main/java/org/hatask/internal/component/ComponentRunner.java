@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.hatask.HaException;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.Timeouts;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -166,7 +166,7 @@ final class ComponentRunner {
         CompletableFuture<Boolean> overdue = new CompletableFuture<>();
         CompletableFuture<Throwable> timeout = overdue.thenApply(late -> late ? interruptOverdue(running) : null);
         if (!strict) { // The promotion of a cold standby may take as long as the startup of an application.
-            overdue.completeOnTimeout(true, host.startTimeout().toNanos(), TimeUnit.NANOSECONDS);
+            Timeouts.completeAfter(overdue, true, host.startTimeout().toNanos());
         }
         Throwable failure = null;
         try {

@@ -39,6 +39,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallObserver;
+import org.hatask.internal.execute.Timeouts;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.failure.NodeHealthGate;
 import org.hatask.internal.link.TaskTransport;
@@ -92,7 +93,8 @@ public final class Dispatcher implements AutoCloseable {
      * @param loads counts this node's attempts on other nodes
      * @param budget limits the number of retries
      * @param electionWait how long a call waits for a node that can accept the call
-     * @param callbacks runs the later steps of asynchronous calls, and the callbacks on their futures
+     * @param callbacks runs the later steps of asynchronous calls, and the callbacks on their futures; a blocked
+     *     job must not delay other jobs
      * @param observer is notified of every call
      * @param copier copies the arguments and results of local attempts
      */
@@ -239,13 +241,9 @@ public final class Dispatcher implements AutoCloseable {
 
     /** Registers a call, and returns the action to run when it has finished. */
     private Runnable register() {
-        Runnable finished = executor.registerCall();
         AtomicInteger counter = openCalls;
         counter.incrementAndGet();
-        return () -> {
-            counter.decrementAndGet();
-            finished.run();
-        };
+        return counter::decrementAndGet;
     }
 
     /** Blocks until the calls that this node has made so far have finished, or until {@code atMost} has passed. */
@@ -351,9 +349,10 @@ public final class Dispatcher implements AutoCloseable {
      * from the first two signals, which may live for a long time.
      */
     private CompletableFuture<?> wakeUp(TaskCallState state, Step.Wait wait) {
-        CompletableFuture<Void> timer = new CompletableFuture<Void>()
-                .completeOnTimeout(null, wait.atMost().toNanos(), TimeUnit.NANOSECONDS);
+        CompletableFuture<Void> timer = Timeouts.completeAfter(
+                new CompletableFuture<>(), null, wait.atMost().toNanos());
         CompletableFuture<?> wakeUp = CompletableFuture.anyOf(wait.wake(), stopped, timer);
+        wakeUp.thenRun(() -> timer.complete(null)); // Frees the timer's entry.
         if (wait.obstacle() != null) {
             state.statistics().recordBlocked(wait.obstacle(), wakeUp);
         }
@@ -470,9 +469,7 @@ public final class Dispatcher implements AutoCloseable {
                 cancelIfCancelled(); // The call may have been cancelled before pendingOutcome was set.
             }
             Attempt attempt = request.attempt();
-            pending.copy()
-                    .completeOnTimeout(
-                            timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
+            Timeouts.completeAfter(pending.copy(), timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime())
                     .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), this::resume);
             return false;
         }

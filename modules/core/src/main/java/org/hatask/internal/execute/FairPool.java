@@ -2,16 +2,12 @@ package org.hatask.internal.execute;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
  * awake take most jobs.
  *
- * <p>Synchronization on {@link #queuesByTask} guards the queues, the slots, the running jobs and the flags.
+ * <p>Synchronization on {@link #queuesByTask} guards the queues, the slots and the flags.
  */
 final class FairPool {
 
@@ -33,7 +29,6 @@ final class FairPool {
 
     private final FairShares slots;
     private final Map<String, Deque<Runnable>> queuesByTask = new LinkedHashMap<>();
-    private final Set<PoolJob> runningJobs = new HashSet<>();
 
     /** The job that the current thread is running. */
     private final ThreadLocal<@Nullable PoolJob> currentJob = new ThreadLocal<>();
@@ -42,19 +37,14 @@ final class FairPool {
     private boolean isWakingThread;
     private boolean closed;
 
-    private final int maxThreadsPerTask;
     private final Executor threads;
     private final boolean reuseThreads;
-
-    /** The jobs that were running at the previous call of {@link #startBeyondLimit}. */
-    private Set<PoolJob> previouslyRunningJobs = Set.of();
 
     /** A job that occupies a slot. */
     private static final class PoolJob {
 
         private final String task;
         private final Runnable body;
-        private volatile @Nullable Thread thread;
         private boolean slotReleased;
 
         PoolJob(String task, Runnable body) {
@@ -69,7 +59,6 @@ final class FairPool {
      * @param reuseThreads whether a thread continues with the next job instead of ending
      */
     FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
-        this.maxThreadsPerTask = maxThreadsPerTask;
         this.slots = new FairShares(maxThreadsPerTask);
         this.threads = threads;
         this.reuseThreads = reuseThreads;
@@ -144,7 +133,6 @@ final class FairPool {
             if (!job.slotReleased) {
                 slots.release(job.task);
                 job.slotReleased = true;
-                runningJobs.remove(job);
             }
         }
     }
@@ -191,7 +179,6 @@ final class FairPool {
     private void runJobs(@Nullable PoolJob first) {
         for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
             try {
-                job.thread = Thread.currentThread();
                 currentJob.set(job);
                 job.body.run();
             } catch (RuntimeException | Error e) {
@@ -241,7 +228,8 @@ final class FairPool {
             String task = entry.getKey();
             if (slots.hasAvailable(task)) {
                 Deque<Runnable> queue = entry.getValue();
-                PoolJob job = occupySlot(task, queue.getFirst());
+                PoolJob job = new PoolJob(task, queue.getFirst());
+                slots.forceAcquire(task);
                 queue.removeFirst();
                 waitingCount--;
                 queuesByTask.remove(task);
@@ -252,65 +240,6 @@ final class FairPool {
             }
         }
         return null;
-    }
-
-    private PoolJob occupySlot(String task, Runnable body) {
-        PoolJob job = new PoolJob(task, body);
-        runningJobs.add(job);
-        slots.forceAcquire(task);
-        return job;
-    }
-
-    /**
-     * Breaks a suspected deadlock by starting queued jobs beyond the limit of their task. A deadlock is suspected if
-     * the running jobs of the task were already running at the previous call of this method, and all of them wait for
-     * other threads. Those threads may have made calls that are now in this queue: a call from a helper thread has no
-     * {@linkplain Nesting depth}, so it does not get a separate pool. The newest jobs start first, because a nested
-     * call arrives after its parent.
-     *
-     * @param isJoining whether a thread waits for the work of another thread
-     */
-    void startBeyondLimit(Predicate<Thread> isJoining) {
-        List<String> tasks;
-        Set<PoolJob> currentJobs;
-        Set<PoolJob> previousJobs;
-        synchronized (queuesByTask) {
-            tasks = List.copyOf(queuesByTask.keySet());
-            previousJobs = previouslyRunningJobs;
-            currentJobs = tasks.isEmpty() ? Set.of() : Set.copyOf(runningJobs);
-            previouslyRunningJobs = currentJobs;
-        }
-        for (String task : tasks) {
-            List<PoolJob> jobsOfTask =
-                    currentJobs.stream().filter(job -> job.task.equals(task)).toList();
-            // A task without running jobs waits because the jobs of other tasks occupy the slots.
-            Collection<PoolJob> blockers = jobsOfTask.isEmpty() ? currentJobs : jobsOfTask;
-            if (!blockers.isEmpty()
-                    && previousJobs.containsAll(blockers)
-                    && blockers.stream().map(job -> job.thread).allMatch(t -> t != null && isJoining.test(t))) {
-                startNewest(task);
-            }
-        }
-    }
-
-    private void startNewest(String task) {
-        synchronized (queuesByTask) {
-            Deque<Runnable> queue = queuesByTask.get(task);
-            for (int i = 0; i < maxThreadsPerTask && queue != null && !queue.isEmpty(); i++) {
-                PoolJob job = occupySlot(task, queue.getLast());
-                try {
-                    threads.execute(() -> runJobs(job));
-                } catch (RuntimeException | Error e) {
-                    release(job);
-                    throw e;
-                }
-                queue.removeLast();
-                waitingCount--;
-                if (queue.isEmpty()) {
-                    queuesByTask.remove(task);
-                }
-            }
-        }
     }
 
     private boolean canStartAny() {

@@ -283,7 +283,6 @@ final class MethodCaller {
                                 + ", because the calling node had left the cluster",
                         false);
             case CALLER_GAVE_UP -> new Outcome.Cancelled();
-            case DEADLOCKED -> Outcome.Failed.of(new HaException(runningAttempt.deadlock(), error));
         };
     }
 }

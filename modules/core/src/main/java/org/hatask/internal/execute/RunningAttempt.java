@@ -2,12 +2,12 @@ package org.hatask.internal.execute;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
@@ -34,7 +34,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         CALLER_GAVE_UP,
         /** The calling node has left the cluster. */
         CALLER_GONE,
-        DEADLOCKED,
         SHUTDOWN
     }
 
@@ -53,9 +52,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    private final CompletableFuture<Void> lockCycle = new CompletableFuture<>();
-    private volatile String deadlockMessage = "";
-    private volatile List<Thread> blockedCallers = List.of();
     private volatile @Nullable Throwable engineError;
     private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
@@ -140,18 +136,15 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return thread;
     }
 
-    /**
-     * Records that the current thread, and every thread that waits for the current thread, blocks until this attempt
-     * has finished.
-     */
-    void blockCurrentThread() {
-        List<Thread> threads = new ArrayList<>();
-        threads.add(Thread.currentThread());
-        if (TaskContext.find().orElse(null) instanceof RunningAttempt parent
-                && parent.thread() == Thread.currentThread()) {
-            threads.addAll(parent.blockedCallers);
+    /** Returns the stack of the method as the last sentence of a log message, or an empty string if no thread runs the method. */
+    String describeStack() {
+        Thread current = thread();
+        if (current == null) {
+            return "";
         }
-        blockedCallers = threads;
+        return Stream.of(current.getStackTrace())
+                .map(frame -> System.lineSeparator() + "\tat " + frame)
+                .collect(Collectors.joining("", ". The stack of its thread " + current.getName() + " is:", ""));
     }
 
     /** Records that the attempt runs on its caller's thread, whose state must be neither set nor cleared. */
@@ -161,29 +154,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     boolean isOnCallerThread() {
         return onCallerThread;
-    }
-
-    /** Returns the threads of this node that block until this attempt has finished. */
-    List<Thread> blockedCallers() {
-        return blockedCallers;
-    }
-
-    /** Stops the attempt because of a deadlock. */
-    void stopDeadlocked(String reason) {
-        if (stopReason() == null) {
-            deadlockMessage = "Task " + attempt + " was stopped to end a deadlock: " + reason;
-            stop(StopCause.DEADLOCKED);
-        }
-    }
-
-    /** Returns the message of the deadlock for which the attempt was stopped. */
-    String deadlock() {
-        return deadlockMessage;
-    }
-
-    /** Completes when the attempt is found waiting for a lock of its caller. An interrupt does not end such a wait. */
-    CompletableFuture<Void> lockCycle() {
-        return lockCycle;
     }
 
     /**

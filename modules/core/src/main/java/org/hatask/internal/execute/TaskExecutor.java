@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -22,7 +21,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.BatchResult;
-import org.hatask.HaException;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Labels;
@@ -61,7 +59,6 @@ public final class TaskExecutor implements AutoCloseable {
     private final TaskThreads threads;
     private final ThreadState threadState;
     private final MethodCaller methodCaller;
-    private final DeadlockDetector deadlockDetector;
     private final Thread watchdog;
     private final Drains drains;
     private final CallerContext callerContext;
@@ -154,7 +151,6 @@ public final class TaskExecutor implements AutoCloseable {
         this.remoteAttemptSlots =
                 new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
-        this.deadlockDetector = new DeadlockDetector(settings.virtualThreads());
         this.drains = new Drains(runningAttempts, durations::get, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
@@ -204,8 +200,7 @@ public final class TaskExecutor implements AutoCloseable {
      * <p>If the method returns no future, the current thread must wait for the outcome. Such an attempt starts at once,
      * because the number of callers already limits the number of attempts.
      *
-     * @return completes with the outcome, or exceptionally with an {@link HaException} if the attempt is in a deadlock
-     *     with its caller
+     * @return completes with the outcome, never exceptionally
      */
     public CompletableFuture<Outcome> submitLocal(Attempt attempt, ArgumentSource arguments) {
         return submitLocal(attempt, arguments, checkOfArguments(attempt, null));
@@ -232,20 +227,15 @@ public final class TaskExecutor implements AutoCloseable {
         boolean onCallerThread = inTestTransaction.getAsBoolean();
         if (onCallerThread) {
             runningAttempt.borrowCallerThread();
-        } else if (blocking) {
-            runningAttempt.blockCurrentThread();
         }
         CompletableFuture<Outcome> result = runningAttempt.outcome().copy();
-        runningAttempt
-                .lockCycle()
-                .thenRun(() -> result.completeExceptionally(new HaException(runningAttempt.deadlock())));
         // If the result completes before the attempt, the caller has stopped waiting.
         result.whenComplete((outcome, error) -> {
             if (!runningAttempt.outcome().isDone()) {
                 abandoned.incrementAndGet();
                 runningAttempt.outcome().thenRun(abandoned::decrementAndGet);
                 stopIfOverdue(runningAttempt, nanoTime.getAsLong());
-                runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
+                stopForCaller(runningAttempt, "its caller stopped waiting");
             }
         });
         if (onCallerThread) {
@@ -262,16 +252,6 @@ public final class TaskExecutor implements AutoCloseable {
         return result;
     }
 
-    /**
-     * Registers a call that the current thread makes to any node, other than of a durable task, for the detection of
-     * deadlocks.
-     *
-     * @return the action to run when the call has finished
-     */
-    public Runnable registerCall() {
-        return deadlockDetector.register(threadState.transactionResources());
-    }
-
     /** Starts the attempt, if necessary after the earlier calls of its key. */
     private void start(RunningAttempt runningAttempt, @Nullable FairPool pool, Decorator decorator) {
         if (!runningAttempt.isOrderedCall()) {
@@ -286,12 +266,12 @@ public final class TaskExecutor implements AutoCloseable {
             entry.leave();
         });
         runningAttempt.onStop(() -> finishWithoutRunning(runningAttempt, notStarted(runningAttempt)));
-        entry.turn()
-                .orTimeout(KeyQueues.longestWait(runningAttempt.remaining()).toNanos(), TimeUnit.NANOSECONDS)
-                .whenComplete((turn, error) -> {
-                    if (error == null) {
+        long longestWait = KeyQueues.longestWait(runningAttempt.remaining()).toNanos();
+        Timeouts.completeAfter(entry.turn().thenApply(turn -> true), false, longestWait)
+                .thenAccept(hasTurn -> {
+                    if (hasTurn) {
                         startOnThread(runningAttempt, pool, decorator);
-                    } else if (error instanceof TimeoutException) {
+                    } else {
                         // The delay keeps the caller from sending the attempt again for the rest of its time.
                         Duration delay =
                                 Durations.min(runningAttempt.remaining().plusSeconds(1), Duration.ofDays(1));
@@ -523,23 +503,26 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Returns all running durable attempts if none of them is working: each is among the candidates, and either blocks
-     * on a future or has returned a future. Otherwise returns an empty set.
+     * Returns all running durable attempts if none of them is working: each is among the candidates, and
+     * {@linkplain #isWaiting is waiting}. Otherwise returns an empty set.
      */
     public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
         List<RunningAttempt> durable =
                 runningAttempts.stream().filter(RunningAttempt::isDurable).toList();
-        boolean allWait = candidates.containsAll(durable) && durable.stream().allMatch(this::waitsForFuture);
+        boolean allWait = candidates.containsAll(durable) && durable.stream().allMatch(this::isWaiting);
         return allWait ? Set.copyOf(durable) : Set.of();
     }
 
-    /** Returns whether the context belongs to an unfinished attempt that blocks on a future or has returned a future. */
-    public boolean waitsForFuture(TaskContext context) {
+    /**
+     * Returns whether the context belongs to an unfinished attempt that has returned a future, or whose thread waits
+     * without a time limit. A wait with a time limit ends by itself.
+     */
+    public boolean isWaiting(TaskContext context) {
         if (!(context instanceof RunningAttempt runningAttempt) || !runningAttempts.contains(runningAttempt)) {
             return false;
         }
         Thread thread = runningAttempt.thread();
-        return thread == null || DeadlockDetector.isJoining(thread);
+        return thread == null || thread.getState() == Thread.State.WAITING;
     }
 
     /** Returns the outcome of an attempt that was stopped before its method was called. */
@@ -552,7 +535,6 @@ public final class TaskExecutor implements AutoCloseable {
             case CALLER_GONE ->
                 new Outcome.Refused(
                         Refusal.TOO_LATE, "the calling node left the cluster before the attempt could start");
-            case DEADLOCKED -> new Outcome.Refused(Refusal.BUSY, runningAttempt.deadlock());
             case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before the attempt could start");
             case CALLER_GAVE_UP ->
                 runningAttempt.isDurable()
@@ -568,7 +550,6 @@ public final class TaskExecutor implements AutoCloseable {
     private void watchUntilClosed() {
         Throwable unloggedError = null;
         long lastWatchNanos = System.nanoTime();
-        long lastDeadlockCheckNanos = lastWatchNanos;
         while (!closed) {
             try {
                 LockSupport.parkNanos(
@@ -587,10 +568,6 @@ public final class TaskExecutor implements AutoCloseable {
                 if (now - lastWatchNanos >= TimeUnit.MILLISECONDS.toNanos(WATCH_MILLIS)) {
                     lastWatchNanos = now;
                     watch();
-                }
-                if (now - lastDeadlockCheckNanos >= DeadlockDetector.INTERVAL.toNanos()) {
-                    lastDeadlockCheckNanos = now;
-                    deadlockDetector.check(runningAttempts, threads.pools());
                 }
             } catch (RuntimeException | Error e) {
                 // Log the error in the next round, because the heap may be full now.
@@ -624,9 +601,10 @@ public final class TaskExecutor implements AutoCloseable {
         if (runningAttempt.isOverdue(now) && runningAttempt.stopReason() == null) {
             log.warn(
                     "Task {} exceeded its timeout of {}; interrupting it."
-                            + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks",
+                            + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
                     runningAttempt.details(),
-                    runningAttempt.details().task().timeoutText());
+                    runningAttempt.details().task().timeoutText(),
+                    runningAttempt.describeStack());
             runningAttempt.stop(RunningAttempt.StopCause.TIMED_OUT);
         }
     }
@@ -682,10 +660,28 @@ public final class TaskExecutor implements AutoCloseable {
         for (RunningAttempt runningAttempt : runningAttempts) {
             if (runningAttempt.attempt() == attemptNumber
                     && runningAttempt.taskId().equals(taskId)) {
-                log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
-                runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
+                stopForCaller(runningAttempt, reason);
             }
         }
+    }
+
+    /**
+     * Stops the attempt, and logs its stack if most of its time is over. The timeout of a remote or nested call
+     * expires at the caller first, and then reaches the attempt as a cancellation.
+     */
+    private static void stopForCaller(RunningAttempt runningAttempt, String reason) {
+        if (runningAttempt.stopReason() == null
+                && runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0) {
+            log.info(
+                    "Interrupting task {} after {}: {}{}",
+                    runningAttempt.details(),
+                    Durations.format(runningAttempt.runningFor()),
+                    reason,
+                    runningAttempt.describeStack());
+        } else {
+            log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
+        }
+        runningAttempt.stop(RunningAttempt.StopCause.CALLER_GAVE_UP);
     }
 
     /**

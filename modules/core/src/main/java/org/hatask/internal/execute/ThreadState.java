@@ -75,7 +75,7 @@ final class ThreadState {
     }
 
     /** Returns the keys, such as data sources, of the resources that transactions have bound to the current thread. */
-    List<Object> transactionResources() {
+    private List<Object> transactionResources() {
         return getResourceMap != null
                         && ReflectionUtils.invokeMethod(getResourceMap, null) instanceof Map<?, ?> bound
                         && !bound.isEmpty()

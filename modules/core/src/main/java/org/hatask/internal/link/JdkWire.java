@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.hatask.internal.execute.Timeouts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +45,8 @@ final class JdkWire implements Wire {
             return;
         }
         socket.sendClose(clientCloseCode(code), "");
-        // Without an executor this would wait for the common pool, which the application can saturate.
-        CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS, Runnable::run)
-                .execute(socket::abort);
+        Timeouts.completeAfter(new CompletableFuture<Void>(), null, TimeUnit.SECONDS.toNanos(CLOSE_SECONDS))
+                .thenRun(socket::abort);
     }
 
     /** Maps the code to one of the few codes that the JDK allows a client to send. */

@@ -55,7 +55,6 @@ final class TestTasks {
     TestTasks(TaskDefinition... definitions) {
         behaviours.put("echo", (attempt, argument) -> succeeded(argument));
         when(executor.callerContext()).thenReturn(CallerContext.NONE);
-        when(executor.registerCall()).thenReturn(() -> {});
         when(executor.submit(any(), any())).thenAnswer(call -> {
             Attempt attempt = call.getArgument(0);
             executed.add(attempt);

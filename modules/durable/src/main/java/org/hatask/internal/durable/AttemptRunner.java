@@ -9,7 +9,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -31,6 +30,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Timeouts;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.HeapGuard;
@@ -278,10 +278,10 @@ final class AttemptRunner {
         if (record.recurrence() == null
                 && !claimed.holdsLimit()
                 && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
-            awaited.completeOnTimeout(
+            Timeouts.completeAfter(
+                    awaited,
                     new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
-                    timeout + TIMEOUT_GRACE.toNanos(),
-                    TimeUnit.NANOSECONDS);
+                    timeout + TIMEOUT_GRACE.toNanos());
         }
         whenComplete(awaited, (result, error) -> {
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;

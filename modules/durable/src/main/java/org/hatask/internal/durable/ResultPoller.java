@@ -189,7 +189,7 @@ final class ResultPoller {
         closed = true;
         List<ResultWait> remaining = new ArrayList<>();
         waitsByTaskId.values().forEach(remaining::addAll);
-        remaining.forEach(wait -> wait.future().completeExceptionally(stoppedException()));
+        remaining.forEach(wait -> notifyWaiters(wait, future -> future.completeExceptionally(stoppedException())));
     }
 
     private static HaException stoppedException() {

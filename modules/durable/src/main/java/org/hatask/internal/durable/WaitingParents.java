@@ -129,9 +129,8 @@ final class WaitingParents {
             stalledSinceNanos = now;
             failBlockedWaits();
         }
-        parents.removeIf(parent -> !parent.isDurable()
-                || !limits.countsRunningTasks(parent.taskName())
-                || !executor.waitsForFuture(parent));
+        parents.removeIf(parent ->
+                !parent.isDurable() || !limits.countsRunningTasks(parent.taskName()) || !executor.isWaiting(parent));
         limitedSinceNanos.keySet().retainAll(parents);
         parents.removeIf(
                 parent -> now - limitedSinceNanos.computeIfAbsent(parent, first -> now) < GRACE_PERIOD.toNanos());

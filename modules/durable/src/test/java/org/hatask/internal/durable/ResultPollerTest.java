@@ -61,14 +61,14 @@ class ResultPollerTest {
 
     /** Includes futures whose completion is still queued in the callback executor. */
     @Test
-    void closingFailsThePendingWaits() {
-        TaskRecord task = submit("t");
+    void closingFailsThePendingWaitsOnTheCallbackThreads() {
+        submit("t");
         CompletableFuture<TaskRecord> end = watch.register("t");
-        store.replace(List.of(Transitions.cancel(task, store.now())));
-        watch.poll();
 
         watch.close();
 
+        assertThat(end).isNotDone();
+        callbacks.forEach(Runnable::run);
         assertThat(end).isCompletedExceptionally();
         assertThat(watch.register("t"))
                 .failsWithin(Duration.ofSeconds(1))

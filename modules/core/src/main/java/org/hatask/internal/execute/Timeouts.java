@@ -1,0 +1,40 @@
+package org.hatask.internal.execute;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces {@link CompletableFuture#completeOnTimeout}, whose only thread also runs callbacks of the application and
+ * may therefore be blocked. Thread-safe.
+ */
+public final class Timeouts {
+
+    private static final ScheduledThreadPoolExecutor TIMER = new GuardedScheduler(1, new DaemonThreads("ha-timeout-"));
+
+    static {
+        TIMER.setRemoveOnCancelPolicy(true);
+        // The timer is never closed, so its thread must end when no timeout is pending.
+        TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
+        TIMER.allowCoreThreadTimeOut(true);
+    }
+
+    private Timeouts() {}
+
+    /**
+     * Completes the future with the value after the delay, unless the future has completed before. The callbacks of the
+     * future must not block.
+     *
+     * @return the same future
+     */
+    public static <T extends @Nullable Object> CompletableFuture<T> completeAfter(
+            CompletableFuture<T> future, @Nullable T value, long delayNanos) {
+        Runnable completion = () -> future.complete(value);
+        Future<?> timeout = TIMER.schedule(completion, delayNanos, TimeUnit.NANOSECONDS);
+        future.whenComplete((result, error) -> timeout.cancel(false));
+        return future;
+    }
+}
