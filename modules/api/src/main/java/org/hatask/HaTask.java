@@ -251,7 +251,7 @@ public @interface HaTask {
      * durable tasks that this task submits. They form a batch, and start only after this task has succeeded. The named task has no
      * parameter or one parameter of type {@link BatchResult}. Supports placeholders. By default a task forms no batch.
      *
-     * <p>Submit the children on the task's thread, or inside {@link TaskContext#callWith}. A task that is submitted on any other thread, or
+     * <p>Submit the children on the task's thread, or inside {@link TaskContext#wrap(Runnable)}. A task that is submitted on any other thread, or
      * inside a nested direct call, is not a child and starts at once. A parallel stream that submits without the context throws, but the
      * tasks that its other threads have already submitted still run.
      *

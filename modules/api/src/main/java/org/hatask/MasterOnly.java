@@ -31,9 +31,8 @@ import java.lang.annotation.Target;
  * at once but may overlap with the next master, so protect its writes with {@link org.hatask.spi.JdbcFence}. A {@code start()} that exceeds
  * {@code ha.master-only.start-timeout} is interrupted and counts as a failure.
  *
- * <p>Threads that the bean creates inherit its context, and the fence rejects these threads after the bean has stopped. A thread of an
- * executor has the context only while code of the bean's class is running. For an executor that outlives {@code stop()}, and for reactive
- * code, use {@link TaskContext#callWith}.
+ * <p>Other threads and reactive pipelines do not inherit the bean's context. Pass it on with {@link TaskContext#wrap(Runnable)}, for
+ * example in {@code start()}. The fence rejects the wrapped work after the bean has stopped.
  *
  * <p>Configuration classes, infrastructure such as aspects and filters, runners, and beans that are not singletons cannot be marked. The
  * application then fails at startup, and the message names the alternative.

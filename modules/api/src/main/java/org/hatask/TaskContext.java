@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
 
 /**
  * Describes the running attempt to the method of a task.
@@ -20,11 +21,11 @@ import java.util.concurrent.Callable;
  * }
  * </pre>
  *
- * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on explicitly or use
- * {@link #callWith}.
+ * <p>The context is bound to the thread that executes the method. Other threads do not inherit it; pass it on with
+ * {@link #wrap(Runnable)}.
  *
- * <p>A running {@link MasterOnly} bean has a context too, in its lifecycle methods, scheduled methods and listeners, and on the threads
- * that the bean creates there. The {@link #taskName()} is the bean name, the {@link #epoch()} is that of the bean's start, and
+ * <p>A running {@link MasterOnly} bean has a context too, in its lifecycle methods, scheduled methods and listeners.
+ * The {@link #taskName()} is the bean name, the {@link #epoch()} is that of the bean's start, and
  * {@link #isCancelled()} becomes true when the bean must stop.
  */
 public interface TaskContext {
@@ -41,20 +42,58 @@ public interface TaskContext {
      */
     static TaskContext current() {
         return find().orElseThrow(() -> new IllegalStateException(
-                "The current thread does not execute a task. Call TaskContext.current() in a method annotated with @HaTask or"
-                        + " in a running @MasterOnly bean,"
-                        + " or pass the context to this thread with TaskContext.callWith()."));
+                "The current thread does not execute a task or a running @MasterOnly bean, so it has no TaskContext."
+                        + " Threads do not inherit the context. Pass it on with"
+                        + " executor.submit(TaskContext.current().wrap(work))."));
     }
 
     /**
-     * Calls {@code work} on the current thread with {@code context} bound, and then restores the previous binding. Use this in threads
-     * that a task starts, and in unit tests of task methods.
+     * Calls {@code work} on the current thread with {@code context} bound, and then restores the previous binding. Use this in
+     * unit tests of task methods.
      *
      * @return the result of {@code work}
      * @throws Exception if {@code work} throws
      */
     static <T> T callWith(TaskContext context, Callable<T> work) throws Exception {
-        return TaskContextHolder.callWith(context, work);
+        TaskContext previous = TaskContextHolder.replace(context);
+        try {
+            return work.call();
+        } finally {
+            TaskContextHolder.replace(previous);
+        }
+    }
+
+    /**
+     * Returns a {@code Runnable} that runs {@code work} with this context on any thread, and then restores the previous context of
+     * that thread. The user, the transaction and other thread-locals are not passed on. HA Task does not interrupt that thread, so long
+     * work should check {@link #isCancelled()}.
+     *
+     * <pre>
+     * executor.submit(TaskContext.current().wrap(service::write));
+     * </pre>
+     */
+    default Runnable wrap(Runnable work) {
+        return () -> {
+            TaskContext previous = TaskContextHolder.replace(this);
+            try {
+                work.run();
+            } finally {
+                TaskContextHolder.replace(previous);
+            }
+        };
+    }
+
+    /** Returns a {@code Callable} that calls {@code work} with this context, like {@link #wrap(Runnable)}. */
+    default <T> Callable<T> wrap(Callable<T> work) {
+        return () -> callWith(this, work);
+    }
+
+    /**
+     * Returns an executor that runs all work on {@code executor} with this context, like {@link #wrap(Runnable)}. Each start of a
+     * {@link MasterOnly} bean has a new context, so wrap the executor again in each {@code start()}.
+     */
+    default Executor wrap(Executor executor) {
+        return work -> executor.execute(wrap(work));
     }
 
     /** Returns the {@linkplain HaTask#name() name} of the task. */
@@ -83,9 +122,9 @@ public interface TaskContext {
         return "";
     }
 
-    /** Returns the class of the {@link MasterOnly} bean to which this context belongs, or an empty value for the context of a task. */
-    default Optional<Class<?>> masterOnlyClass() {
-        return Optional.empty();
+    /** Returns whether this context belongs to a {@link MasterOnly} bean, and not to a task. */
+    default boolean isMasterOnly() {
+        return false;
     }
 
     /** Returns whether this attempt belongs to a stored task: a durable task or the run of a schedule. */

@@ -7,12 +7,11 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
@@ -92,7 +91,8 @@ class MasterOnlyLoneNodeTest {
     static class Feed implements SmartLifecycle, ApplicationListener<PayloadApplicationEvent<Long>> {
 
         static final List<String> WRITES = new CopyOnWriteArrayList<>();
-        static final List<ExecutorService> POOLS = new CopyOnWriteArrayList<>();
+        static final ExecutorService SHARED_POOL = Executors.newSingleThreadExecutor();
+        static final List<Executor> POOLS = new CopyOnWriteArrayList<>();
 
         private final Writer writer;
         private volatile boolean running;
@@ -104,14 +104,30 @@ class MasterOnlyLoneNodeTest {
         @Override
         public void start() {
             writer.write("start");
-            new Thread(new FutureTask<>(new ForeignWork(writer))).start();
-            ExecutorService pool = Executors.newSingleThreadExecutor();
+            TaskContext context = TaskContext.current();
+            SHARED_POOL.submit(context.wrap(this::writeWithoutResult));
+            SHARED_POOL.submit(context.wrap(this::writeWithResult));
+            new Thread(this::writeWithoutContext).start();
+            Executor pool = context.wrap(SHARED_POOL);
             POOLS.add(pool);
             pool.execute(() -> writer.write("pool"));
             running = true;
         }
 
-        public CompletableFuture<String> writeOn(ExecutorService pool) {
+        private void writeWithoutResult() {
+            writer.write("runnable");
+        }
+
+        private String writeWithResult() {
+            return writer.write("callable");
+        }
+
+        private void writeWithoutContext() {
+            assertThatThrownBy(() -> writer.write("inherited")).hasMessageContaining("TaskContext.current().wrap(");
+            WRITES.add("refused without wrap");
+        }
+
+        public CompletableFuture<String> writeOn(Executor pool) {
             return CompletableFuture.supplyAsync(() -> writer.write("later"), pool);
         }
 
@@ -147,16 +163,8 @@ class MasterOnlyLoneNodeTest {
         }
     }
 
-    record ForeignWork(Writer writer) implements Callable<String> {
-
-        @Override
-        public String call() {
-            return writer.write("thread");
-        }
-    }
-
     @Test
-    void theBeanRunsAfterTheStartupAndPassesTheFenceOnItsOwnThreads() {
+    void theBeanRunsAfterTheStartupAndPassesTheFenceInWrappedWork() {
         node.withBean(Feed.class).run(context -> {
             Feed feed = context.getBean(Feed.class);
             assertThat(feed.isRunning()).isTrue();
@@ -166,7 +174,9 @@ class MasterOnlyLoneNodeTest {
             await().untilAsserted(() -> assertThat(Feed.WRITES)
                     .containsExactlyInAnyOrder(
                             "start feeds/0",
-                            "thread feeds/0",
+                            "runnable feeds/0",
+                            "callable feeds/0",
+                            "refused without wrap",
                             "pool feeds/0",
                             "schedule feeds/0",
                             "async listener feeds/0",
@@ -174,8 +184,8 @@ class MasterOnlyLoneNodeTest {
                             "listener feeds/0"));
 
             // A pool may be shared with other code, which must not get the bean's epoch.
-            ExecutorService firstPool = Feed.POOLS.get(0);
-            assertThat(firstPool.submit(TaskContext::find).get()).isEmpty();
+            Executor firstPool = Feed.POOLS.get(0);
+            assertThat(Feed.SHARED_POOL.submit(TaskContext::find).get()).isEmpty();
 
             feed.stop();
             await().until(() -> Feed.POOLS.size() == 2 && feed.isRunning());
@@ -191,7 +201,7 @@ class MasterOnlyLoneNodeTest {
                     .isFalse();
             await().until(() -> Feed.POOLS.size() == 3 && feed.isRunning());
             assertThat(components.isBusy(feeds)).isTrue();
-            Feed.POOLS.forEach(ExecutorService::shutdown);
+            Feed.SHARED_POOL.shutdown();
         });
     }
 

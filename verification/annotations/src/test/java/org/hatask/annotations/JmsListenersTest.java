@@ -88,7 +88,7 @@ class JmsListenersTest extends MessageListenersContract {
             return factory;
         }
 
-        /** The threads exist before any mastership, so they inherit no context. */
+        /** The threads exist before any mastership. */
         @Bean(destroyMethod = "shutdownNow")
         ExecutorService pool() {
             ThreadPoolExecutor pool = (ThreadPoolExecutor) Executors.newFixedThreadPool(2);

@@ -14,11 +14,9 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.util.ClassUtils;
 
 /**
  * Starts, checks and stops one {@code @MasterOnly} bean. The thread of the current {@link ComponentRunner} owns the
@@ -162,10 +160,8 @@ final class Component {
         enter(ComponentState.STARTING, epoch, status.problem());
         bean = host.instances().apply(definition.name());
         if (run.get() == null) {
-            Class<?> type = bean == null ? host.context().getType(definition.name()) : AopUtils.getTargetClass(bean);
             run.set(new ComponentRun(
                     definition,
-                    ClassUtils.getUserClass(Objects.requireNonNull(type)),
                     epoch,
                     ++runs,
                     host.cluster().view().self().id(),

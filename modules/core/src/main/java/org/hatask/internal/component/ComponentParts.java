@@ -15,7 +15,7 @@ public interface ComponentParts {
      * refreshed and the bean itself has been started.
      *
      * <p>The parts start after the bean and stop before the bean, on a thread that has the bean's {@code TaskContext}.
-     * Threads that {@code start()} creates inherit that context for the code of the bean. {@code stop()} must block until
+     * A part must pass that context on to its own threads. {@code stop()} must block until
      * the part has stopped, and is called even if the part is not running. If {@code start()} throws or {@code
      * isRunning()} becomes false, the component has failed; {@code toString()} names the part in the problem.
      *

@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -38,7 +37,6 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     }
 
     private final ComponentDefinition definition;
-    private final Class<?> type;
     private final long epoch;
     private final int number;
     private final String nodeId;
@@ -52,15 +50,8 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private volatile RunPhase phase = RunPhase.STARTING;
 
-    ComponentRun(
-            ComponentDefinition definition,
-            Class<?> type,
-            long epoch,
-            int number,
-            String nodeId,
-            Mastership mastership) {
+    ComponentRun(ComponentDefinition definition, long epoch, int number, String nodeId, Mastership mastership) {
         this.definition = definition;
-        this.type = type;
         this.epoch = epoch;
         this.number = number;
         this.nodeId = nodeId;
@@ -209,8 +200,8 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     }
 
     @Override
-    public Optional<Class<?>> masterOnlyClass() {
-        return Optional.of(type);
+    public boolean isMasterOnly() {
+        return true;
     }
 
     @Override
@@ -235,7 +226,7 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
                     "This thread works for the @MasterOnly bean '" + definition.name()
                             + "' as started in epoch " + epoch
                             + ", but the bean has been stopped since, or this node has lost the"
-                            + " mastership. The thread must stop. Create threads and executors in start(), and end them in stop()");
+                            + " mastership. The thread must stop. Call TaskContext.wrap in each start(), and end the work in stop()");
         }
     }
 

@@ -88,7 +88,7 @@ final class ListenerPart implements Lifecycle {
 
     @Override
     public void start() {
-        // The container may use a shared thread pool, whose threads do not inherit the context.
+        // The threads of the container do not inherit the context.
         TaskContext context = TaskContext.current();
         new BeanWrapperImpl(endpoint.definition()).setPropertyValue("bean", proxy(bean, call -> call(context, call)));
         SmartLifecycle created = createContainer();

@@ -32,19 +32,17 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
     /** The method that the scheduler is firing on this thread, until {@link #consumeFiring} is called. */
     private static final ThreadLocal<@Nullable Method> FIRED_METHOD = new ThreadLocal<>();
 
-    /** The suspending task that {@link #processScheduled} is registering on this thread. */
+    /** The suspending function that {@link #processScheduled} is registering on this thread. */
     private static final ThreadLocal<@Nullable Method> SUSPENDING_TASK = new ThreadLocal<>();
 
     /**
      * Spring schedules a Kotlin {@code suspend} function without {@link #createRunnable}, so its firings would not be
-     * marked. A plain method therefore stands in for such a task until the runnable is created.
+     * marked, and would lack the context of a {@code @MasterOnly} bean. A plain method therefore stands in for the
+     * function until the runnable is created.
      */
     @Override
     protected void processScheduled(Scheduled scheduled, Method method, Object bean) {
-        if (!KotlinFunctions.isSuspending(method)
-                || method.getParameterCount() > 1
-                || !TaskDefinitionFactory.taskMethods(AopProxyUtils.ultimateTargetClass(bean))
-                        .contains(method)) {
+        if (!KotlinFunctions.isSuspending(method) || method.getParameterCount() > 1 || !needsFiring(method, bean)) {
             super.processScheduled(scheduled, method, bean);
             return;
         }
@@ -54,6 +52,12 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         } finally {
             SUSPENDING_TASK.remove();
         }
+    }
+
+    private static boolean needsFiring(Method method, Object bean) {
+        return ComponentRun.scheduling(bean) != null
+                || TaskDefinitionFactory.taskMethods(AopProxyUtils.ultimateTargetClass(bean))
+                        .contains(method);
     }
 
     @Override

@@ -184,7 +184,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private static boolean firesSchedule(TaskDefinition task, Engine services) {
-        if (TaskContext.find().flatMap(TaskContext::masterOnlyClass).isPresent()) {
+        if (TaskContext.find().filter(TaskContext::isMasterOnly).isPresent()) {
             return true; // The schedules of a @MasterOnly bean fire on only one node.
         }
         boolean isMaster = services.mastership().isHeld();

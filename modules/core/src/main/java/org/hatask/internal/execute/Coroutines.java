@@ -34,7 +34,6 @@ import reactor.util.context.Context;
  */
 public final class Coroutines {
 
-    /** The values are private to the API, and are only copied from thread to thread. */
     private static final ThreadLocal<@Nullable Object> TASK_CONTEXT = taskContextHolder();
 
     /** A continuation that is never cancelled or resumed. */

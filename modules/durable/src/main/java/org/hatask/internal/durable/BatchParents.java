@@ -32,7 +32,7 @@ final class BatchParents implements Children.Factory {
             Set.of(StackWalker.Option.RETAIN_CLASS_REFERENCE, StackWalker.Option.SHOW_HIDDEN_FRAMES));
     private static final String REMEDY =
             "Let the threads call HaTasks.prepare, and pass the results to HaTasks.submitAll on the thread of the batch."
-                    + " In a task, the threads can also submit inside TaskContext.callWith(…)";
+                    + " In a task, the threads can also submit inside TaskContext.current().wrap(…)";
 
     private final TaskStore store;
     private final TaskManager.DurableDependencies dependencies;
@@ -125,9 +125,8 @@ final class BatchParents implements Children.Factory {
         BatchStaging staging =
                 start(emptyPosition(id), new Batch.Parent(null, null, 1, incarnation(), null, null), then, () -> true);
         // The context of a @MasterOnly bean is shared by unrelated threads.
-        TaskContext attempt = TaskContext.find()
-                .filter(context -> context.masterOnlyClass().isEmpty())
-                .orElse(null);
+        TaskContext attempt =
+                TaskContext.find().filter(context -> !context.isMasterOnly()).orElse(null);
         Block running = new Block(staging, submissions.getClass().getNestHost(), attempt);
         blocks.add(running);
         block.set(staging);
@@ -225,9 +224,8 @@ final class BatchParents implements Children.Factory {
         if (active.isEmpty()) {
             return;
         }
-        TaskContext context = TaskContext.find()
-                .filter(found -> found.masterOnlyClass().isEmpty())
-                .orElse(null);
+        TaskContext context =
+                TaskContext.find().filter(found -> !found.isMasterOnly()).orElse(null);
         Set<Class<?>> hosts = context == null ? lambdaHosts() : Set.of();
         Stream<String> tasks = active.stream()
                 .flatMap(staging -> Stream.ofNullable(staging.parent().name()))

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -136,8 +135,8 @@ abstract class FrozenWriterConformanceTest {
                 "",
                 "isDurable",
                 false,
-                "masterOnlyClass",
-                Optional.empty());
+                "isMasterOnly",
+                false);
         TaskContext task = (TaskContext) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {TaskContext.class, FenceFloors.FloorProvider.class},
@@ -264,7 +263,7 @@ abstract class FrozenWriterConformanceTest {
         TaskContext durable = (TaskContext) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {TaskContext.class},
-                (proxy, method, arguments) -> method.getName().equals("masterOnlyClass") ? Optional.empty() : true);
+                (proxy, method, arguments) -> !method.getName().equals("isMasterOnly"));
         Future<?> task = threads.submit(() -> TaskContext.callWith(durable, () -> {
             survivor.write("a", 1);
             return null;
