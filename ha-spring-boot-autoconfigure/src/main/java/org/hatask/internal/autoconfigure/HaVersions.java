@@ -79,7 +79,7 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
     }
 
     /** Returns the version in the manifest of the jar with this class; null without the class, or in a merged jar. */
-    static @Nullable String versionOf(String className) {
+    private static @Nullable String versionOf(String className) {
         ClassLoader classLoader = HaVersions.class.getClassLoader();
         return ClassUtils.isPresent(className, classLoader)
                 ? ClassUtils.resolveClassName(className, classLoader)

@@ -1,8 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
-import io.micrometer.context.ContextRegistry;
 import java.util.List;
-import java.util.stream.Stream;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
@@ -14,7 +12,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
-import org.springframework.util.ClassUtils;
 
 /** Configures the warnings about behaviour that a method loses when it becomes a task, and about schedules that would never run. */
 @Configuration(proxyBeanMethods = false)
@@ -37,27 +34,16 @@ class HaWarningsConfiguration {
         return new LocalCacheWarning(beans, bean -> tasks.typeWithTasks(bean) != null);
     }
 
-    @Bean
-    ThreadLocalWarning haThreadLocalWarning() {
-        boolean canRegister = ClassUtils.isPresent(
-                "io.micrometer.context.ContextRegistry", getClass().getClassLoader());
-        return new ThreadLocalWarning(canRegister ? RegisteredValues::ofCurrentThread : List::of);
-    }
-
     /** Runs the checks that need the tasks, which the registrar collects after the singletons are created. */
     @Bean
     ApplicationListener<ContextRefreshedEvent> haStartupWarnings(
-            ConfigurableApplicationContext context,
-            TaskRegistrar registrar,
-            LocalCacheWarning caches,
-            ThreadLocalWarning threadLocals) {
+            ConfigurableApplicationContext context, TaskRegistrar registrar, LocalCacheWarning caches) {
         return event -> {
             if (event.getApplicationContext() == context
                     && !registrar.registry().all().isEmpty()) {
                 caches.checkTasks(registrar.registry());
                 new UnannotatedCacheWarning(context.getBeanFactory())
                         .check(registrar.registry().all());
-                threadLocals.findHolders(context.getBeanFactory());
                 warnIfSchedulingIsOff(context.getBeanFactory(), registrar.registry());
             }
         };
@@ -73,16 +59,6 @@ class HaWarningsConfiguration {
             log.warn(
                     "Tasks {} have @Scheduled, but scheduling is not enabled, so this node does not schedule them. Add @EnableScheduling to the application",
                     scheduled);
-        }
-    }
-
-    /** Isolates the optional library. */
-    private static final class RegisteredValues {
-
-        static List<Object> ofCurrentThread() {
-            return ContextRegistry.getInstance().getThreadLocalAccessors().stream()
-                    .<Object>flatMap(accessor -> Stream.ofNullable(accessor.getValue()))
-                    .toList();
         }
     }
 }

@@ -3,14 +3,11 @@ package com.example.library;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
-import java.text.SimpleDateFormat;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
@@ -36,14 +33,10 @@ import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
-import org.springframework.context.MessageSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.i18n.LocaleContextHolder;
-import org.springframework.context.support.StaticMessageSource;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -53,8 +46,6 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.web.context.request.RequestContextHolder;
-import org.springframework.web.context.request.ServletRequestAttributes;
 import reactor.core.publisher.Mono;
 
 /** Checks the warnings about behaviour that a method loses as a task. Every task runs on another node than its caller. */
@@ -63,14 +54,7 @@ import reactor.core.publisher.Mono;
 @EachGeneration
 class LostBehaviourTest {
 
-    static final ThreadLocal<String> TENANT = new ThreadLocal<>();
-    static final ThreadLocal<String> SOURCE = ThreadLocal.withInitial(() -> "primary");
     static final ThreadLocal<Reader> READER = new ThreadLocal<>();
-    static final AtomicInteger FORMATS = new AtomicInteger();
-    static final ThreadLocal<SimpleDateFormat> FORMAT = ThreadLocal.withInitial(() -> {
-        FORMATS.incrementAndGet();
-        return new SimpleDateFormat();
-    });
 
     private static Desk desk;
     private static String startupLog;
@@ -173,12 +157,6 @@ class LostBehaviourTest {
             return Mono.just("reserved");
         }
 
-        public String auditedUser() {
-            return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes attributes
-                    ? attributes.getRequest().getRemoteUser()
-                    : "system";
-        }
-
         public Reader reader() {
             return READER.get();
         }
@@ -212,11 +190,6 @@ class LostBehaviourTest {
             grid.initializeCaches();
             return new TransactionAwareCacheManagerProxy(
                     new CompositeCacheManager(grid, new ConcurrentMapCacheManager()));
-        }
-
-        @Bean
-        MessageSource messageSource() {
-            return new StaticMessageSource();
         }
     }
 
@@ -345,47 +318,7 @@ class LostBehaviourTest {
     }
 
     @Test
-    void aThreadLocalThatIsSetButNotRegisteredIsReported(CapturedOutput output) {
-        String warning = "Task desk.lend is called while the thread-local ";
-        desk.lend();
-        assertThat(output).doesNotContain(warning);
-        try {
-            TENANT.set("acme");
-            SOURCE.set("replica");
-            LocaleContextHolder.setLocale(Locale.forLanguageTag("haw"));
-            desk.lend();
-            desk.lend();
-        } finally {
-            TENANT.remove();
-            SOURCE.remove();
-            LocaleContextHolder.resetLocaleContext();
-        }
-
-        assertThat(output.toString())
-                .containsOnlyOnce(warning + getClass().getName() + ".TENANT")
-                .containsOnlyOnce(warning + getClass().getName() + ".SOURCE")
-                .containsOnlyOnce(warning + "LocaleContextHolder");
-        assertThat(FORMATS).as("objects that the check has created").hasValue(0);
-    }
-
-    @Test
-    void aWebRequestThatTheApplicationReadsIsReported(CapturedOutput output) {
-        String warning = "Task desk.auditedUser is called while the thread-local RequestContextHolder is set";
-        desk.auditedUser();
-        assertThat(output).doesNotContain(warning);
-        try {
-            RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest()));
-            assertThat(desk.auditedUser()).isEqualTo("system");
-            desk.auditedUser();
-        } finally {
-            RequestContextHolder.resetRequestAttributes();
-        }
-
-        assertThat(output.toString()).containsOnlyOnce(warning).contains("aspects uses " + Desk.class.getName() + ",");
-    }
-
-    @Test
-    void aRegisteredThreadLocalOfAnApplicationTypeReachesTheTask(CapturedOutput output) {
+    void aRegisteredThreadLocalOfAnApplicationTypeReachesTheTask() {
         Reader reader = new Reader(7, List.of("Bücherei\t"));
         ContextRegistry.getInstance().registerThreadLocalAccessor("reader", READER);
         try {
@@ -395,6 +328,5 @@ class LostBehaviourTest {
             READER.remove();
             ContextRegistry.getInstance().removeThreadLocalAccessor("reader");
         }
-        assertThat(output).doesNotContain(".READER");
     }
 }

@@ -112,17 +112,6 @@ final class DeadMasterRemover {
                 .count());
     }
 
-    /** Runs the read-only steps of a removal in advance. The first run is slow, and would otherwise delay calls during a failover. */
-    void warmUp() {
-        Master master = state.view().master();
-        if (master != null) {
-            // The results are not needed, and no master is deposed unless it is suspected.
-            ownWitnessDelay(master);
-            hasEnoughWitnesses(List.of(), master);
-            countWitnesses(master);
-        }
-    }
-
     /**
      * Returns how long a node waits before writing its witness record. All nodes detect the master's death at the same moment, and each
      * node reads the records of the others. If all nodes wrote at once, the load would grow with the square of the cluster size.

@@ -111,22 +111,6 @@ final class MastershipAcquirer {
         return NotAcquired.NOT_NOW;
     }
 
-    /**
-     * Serializes and parses the records of a takeover without sending them. The first run is slow, and would otherwise delay calls during a
-     * failover.
-     */
-    void warmUp() {
-        Node self = state.view().self();
-        Master master =
-                new Master(self.id(), self.incarnation(), 1, store.loop().now(), "warm-up");
-        List<MasterChange> history = List.of(MasterTransactions.change(master, Duration.ZERO));
-        transactions.acquisition(MastershipConditions.ofCandidate(paths.election()), master, history, 0, 0);
-        RecordCodec.readLease(RecordCodec.write(new RecordCodec.LeaseRecord(
-                        self.id(), self.incarnation(), 1, RecordCodec.LeaseState.HELD, null, null)))
-                .ifPresent(
-                        last -> MasterTransactions.causeAfter(last, self, DeadMasterRemover.witnesses(List.of(), 1)));
-    }
-
     /** The inputs of an attempt and the records that the attempt has read. */
     private record AcquireContext(
             StoreSession session,

@@ -166,10 +166,6 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
 
     @Override
     public void onTick(StoreSession session, long tick) {
-        if (tick == LeaseRenewer.TICKS_PER_STANDBY_RENEWAL) {
-            // Runs only once, shortly after the start.
-            acquirer.warmUp();
-        }
         switch (state.phase) {
             case UNPREPARED -> prepare(session);
             case WAITING -> {

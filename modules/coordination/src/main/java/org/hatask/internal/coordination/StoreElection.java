@@ -28,9 +28,6 @@ public final class StoreElection implements MasterElection {
     private static final Duration RESIGN_WAIT = Duration.ofSeconds(4);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
-    /** The time after the start by which a node has usually found the master. */
-    private static final Duration WARM_UP_DELAY = Duration.ofSeconds(3);
-
     private final Loop loop;
     private final ClusterState state;
     private final MastershipHolder holder;
@@ -57,7 +54,6 @@ public final class StoreElection implements MasterElection {
     @Override
     public void start() {
         loop.execute(holder::start);
-        loop.schedule(WARM_UP_DELAY, deadMasterRemover::warmUp);
     }
 
     @Override

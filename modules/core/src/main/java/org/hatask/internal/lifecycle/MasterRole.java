@@ -156,7 +156,7 @@ public final class MasterRole implements MastershipListener, Supervised {
         return firstError.check();
     }
 
-    /** Resolves the collaborators in advance, so that calls that wait for a new master are not delayed. */
+    /** Resolves the collaborators during startup, because a bean lookup could block the election's thread. */
     public void prepare() {
         collaborators.get();
     }

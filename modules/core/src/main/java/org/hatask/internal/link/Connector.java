@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  */
 interface Connector {
 
-    /** Initializes the resources for the first connection in advance. May block. */
-    default void prepare() {}
-
     /**
      * Opens a connection, attaches the endpoint, and blocks until the connection is open. An interrupt aborts the
      * attempt.

@@ -62,6 +62,8 @@ final class LinkClient implements Connector {
     LinkClient(LinkSettings settings) {
         this.connectTimeout = settings.connectTimeout();
         this.useProxy = settings.useProxy();
+        // Creating the first client is slow, and must not count towards the timeout of the first dial.
+        plainClients.clients.add(create(plainClients.tls));
     }
 
     /**
@@ -77,12 +79,6 @@ final class LinkClient implements Connector {
             throw new IllegalStateException(
                     "TLS is not available in this JVM; check the installed security providers", e);
         }
-    }
-
-    /** Creates the first client in advance, because loading its classes is slow. */
-    @Override
-    public void prepare() {
-        client("ws", ClientTls.platformDefault());
     }
 
     @Override

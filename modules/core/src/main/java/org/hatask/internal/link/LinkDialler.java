@@ -69,8 +69,6 @@ final class LinkDialler {
         this.timeoutMillis = timeout.toMillis();
         this.registry = registry;
         this.timer = timer;
-
-        threads.execute(connector::prepare);
     }
 
     ExecutorService threads() {

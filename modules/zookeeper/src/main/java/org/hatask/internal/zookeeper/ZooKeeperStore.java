@@ -1,12 +1,10 @@
 package org.hatask.internal.zookeeper;
 
 import java.nio.charset.StandardCharsets;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import javax.net.ssl.SSLContext;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.api.ACLProvider;
@@ -72,7 +70,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
         this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
         this.connection = new ZooKeeperConnection(newClient(), settings.tickTime(), this::acl);
-        loop.execute(ZooKeeperStore::loadTls);
         connection.addListener(new Store.SessionListener() {
             @Override
             public void onConnected(StoreSession session) {
@@ -87,18 +84,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         });
         OpenAclDetector openAclDetector = new OpenAclDetector(this);
         connection.addListener(openAclDetector);
-    }
-
-    /**
-     * Loads the TLS classes in the background while the application starts. ZooKeeper's client needs them before connecting, even
-     * without TLS. The default context is not used, because the application may still configure that context.
-     */
-    private static void loadTls() {
-        try {
-            SSLContext.getInstance("TLS");
-        } catch (NoSuchAlgorithmException e) {
-            log.debug("TLS is not available", e);
-        }
     }
 
     private CuratorFramework newClient() {

@@ -73,7 +73,7 @@ class CrashTakeoverIT extends ProcessTest {
 
     private void killTheMaster(Observation old) {
         awaitBooking(old.epoch(), Instant.now());
-        // Gives the candidates time to warm up for an immediate takeover.
+        // Gives the candidates time to confirm their sessions for an immediate takeover.
         Polling.pause(Duration.ofSeconds(2));
         NodeProcess victim = cluster.node(old.master());
         Instant killed = Instant.now();
