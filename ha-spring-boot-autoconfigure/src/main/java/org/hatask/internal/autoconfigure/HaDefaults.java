@@ -31,7 +31,7 @@ import org.springframework.util.ClassUtils;
  *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@link EndpointExposure}.
  *   <li>The starter brings Spring Cloud and Resilience4j, which have actuator endpoints of their own. Access to these
  *       endpoints is restricted, unless the application uses the library itself.
- *   <li>Log messages of ZooKeeper and Curator that repeat those of HA Task are suppressed.
+ *   <li>If the node uses ZooKeeper, that library logs only errors.
  *   <li>A {@code @SpringBootTest} does not join a cluster.
  * </ul>
  */
@@ -44,20 +44,9 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String ENABLED_PROPERTY = "ha.enabled";
     private static final String SOURCE_NAME = "ha-defaults";
 
-    /**
-     * ZooKeeper and Curator log a stack trace for every lost connection. HA Task logs one line for the loss and one for
-     * the recovery.
-     */
-    private static final Map<String, String> LOG_LEVELS = Map.of(
-            "logging.level.org.apache.zookeeper", "ERROR",
-            "logging.level.org.apache.zookeeper.client.StaticHostProvider", "OFF",
-            "logging.level.org.apache.zookeeper.server.quorum.LearnerHandler", "OFF",
-            "logging.level.org.apache.zookeeper.server.quorum.QuorumCnxManager", "OFF",
-            "logging.level.org.apache.curator", "ERROR",
-            "logging.level.org.apache.curator.framework.recipes.leader.LeaderLatch", "OFF",
-            // This logger warns about a cache that HA Task does not use.
-            "logging.level[org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration$LoadBalancerCaffeineWarnLogger]",
-                    "ERROR");
+    /** This logger warns about a cache that HA Task does not use. */
+    private static final String CACHE_LOGGER =
+            "org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration$LoadBalancerCaffeineWarnLogger";
 
     /** These endpoints change the application or reveal its components. */
     private static final List<String> SPRING_CLOUD_ENDPOINTS =
@@ -103,12 +92,22 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                             TestSupport.TEST_PROPERTY_SOURCE,
                             new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
         }
-        Map<String, Object> defaults = new HashMap<>(LOG_LEVELS);
+        Map<String, Object> defaults = new HashMap<>();
+        if (usesZooKeeper(environment)) {
+            // ZooKeeper logs a stack trace for every attempt to connect. HA Task logs the loss and the recovery once.
+            limitLog(environment, defaults, "org.apache.zookeeper", "ERROR");
+            if (isSet(environment, "ha.zookeeper.embedded.ensemble")) {
+                // HA Task's own server would log an error whenever another node stops.
+                limitLog(environment, defaults, "org.apache.zookeeper.server.quorum.LearnerHandler", "OFF");
+                limitLog(environment, defaults, "org.apache.zookeeper.server.quorum.QuorumCnxManager", "OFF");
+            }
+        }
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
             defaults.put(EXPOSURE_PROPERTY, "health,ha");
         }
         if (!hasOtherModulesOfSpringCloud()) {
             SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> restrictAccess(environment, defaults, endpoint, "none"));
+            limitLog(environment, defaults, CACHE_LOGGER, "ERROR");
         }
         // The starter does not bring the retry module, so its presence shows that the application uses Resilience4j.
         if (!ClassUtils.isPresent("io.github.resilience4j.retry.Retry", HaDefaults.class.getClassLoader())) {
@@ -148,7 +147,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
      * processing would fix this default during the build, when the properties of the deployment are still missing.
      */
     private static boolean isForDevelopment(ConfigurableEnvironment environment) {
-        return !isStandalone(environment)
+        return usesZooKeeper(environment)
                 && !AheadOfTimeCheck.isAheadOfTime()
                 && Stream.of(
                                 "ha.zookeeper.connect-string",
@@ -157,7 +156,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                                 "server.tomcat.remoteip.remote-ip-header",
                                 "server.tomcat.remoteip.protocol-header")
                         .noneMatch(property -> isSet(environment, property))
-                && !"jdbc".equalsIgnoreCase(environment.getProperty("ha.coordination.type"))
                 && CloudPlatform.getActive(environment) == null;
     }
 
@@ -165,6 +163,21 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         return Binder.get(environment)
                 .bind(property, Bindable.listOf(String.class))
                 .isBound();
+    }
+
+    private static boolean usesZooKeeper(ConfigurableEnvironment environment) {
+        return !isStandalone(environment) && !"jdbc".equalsIgnoreCase(environment.getProperty("ha.coordination.type"));
+    }
+
+    /** Sets the level of a logger, unless the application has set a level for the logger or one of its packages. */
+    private static void limitLog(
+            ConfigurableEnvironment environment, Map<String, Object> defaults, String logger, String level) {
+        Map<String, String> levels = Binder.get(environment)
+                .bind("logging.level", Bindable.mapOf(String.class, String.class))
+                .orElseGet(Map::of);
+        if (levels.keySet().stream().noneMatch(name -> logger.equals(name) || logger.startsWith(name + "."))) {
+            defaults.put("logging.level[" + logger + "]", level);
+        }
     }
 
     private static void restrictAccess(

@@ -35,7 +35,7 @@ final class HostLookup implements StaticHostProvider.Resolver {
     }
 
     @Override
-    public InetAddress[] getAllByName(String name) throws UnknownHostException {
+    public InetAddress[] getAllByName(String name) {
         String problemKey = "host " + name;
         try {
             InetAddress[] found = InetAddress.getAllByName(name);
@@ -51,7 +51,7 @@ final class HostLookup implements StaticHostProvider.Resolver {
                         cluster,
                         name);
             }
-            throw e;
+            return new InetAddress[0];
         }
     }
 }

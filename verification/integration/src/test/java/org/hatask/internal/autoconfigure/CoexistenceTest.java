@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.hatask.Boot;
 import org.hatask.TestNodes;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
@@ -258,13 +259,34 @@ class CoexistenceTest {
     @Test
     void librariesAreQuietUnlessTheApplicationSetsTheirLogLevel() {
         assertThat(logLevels(new MockEnvironment()))
-                .containsEntry("org.apache.curator", "ERROR")
+                .containsEntry("org.apache.zookeeper", "ERROR")
                 .containsEntry(
                         "org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration"
                                 + "$LoadBalancerCaffeineWarnLogger",
                         "ERROR");
-        assertThat(logLevels(new MockEnvironment().withProperty("logging.level.org.apache.curator", "DEBUG")))
-                .containsEntry("org.apache.curator", "DEBUG");
+        assertThat(logLevels(new MockEnvironment()
+                        .withProperty("ha.zookeeper.embedded.ensemble", "n1@10.0.0.1")
+                        .withProperty("logging.level.org.apache", "DEBUG")
+                        .withProperty("logging.level.org.springframework.cloud", "DEBUG")))
+                .containsOnlyKeys("org.apache", "org.springframework.cloud");
+    }
+
+    @Test
+    void theLogOfTheApplicationsOwnLeaderLatchAndAllErrorsOfItsClientStayVisible() {
+        Map<String, String> levels = logLevels(new MockEnvironment());
+
+        assertThat(levels.keySet()).noneMatch(LeaderLatch.class.getName()::startsWith);
+        assertThat(levels).doesNotContainValue("OFF");
+    }
+
+    @Test
+    void aNodeThatDoesNotUseZooKeeperLeavesItsLogLevelsAlone() {
+        assertThat(logLevels(new MockEnvironment().withProperty("ha.coordination.type", "jdbc"))
+                        .keySet())
+                .noneMatch(logger -> logger.startsWith("org.apache"));
+        assertThat(logLevels(new MockEnvironment().withProperty("ha.enabled", "false"))
+                        .keySet())
+                .noneMatch(logger -> logger.startsWith("org.apache"));
     }
 
     private static Map<String, String> logLevels(MockEnvironment environment) {
