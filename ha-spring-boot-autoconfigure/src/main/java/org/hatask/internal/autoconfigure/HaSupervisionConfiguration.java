@@ -7,7 +7,6 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.lifecycle.NodeLifecycle;
-import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.supervision.Supervisor;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -43,20 +42,12 @@ class HaSupervisionConfiguration {
         List<Runnable> leaveSteps = List.of(durable::onEngineFailure, node::stop, durable::close, coordination::close);
         return new Supervisor(
                 parts,
-                () -> leaveSteps.forEach(HaSupervisionConfiguration::runGuarded),
+                leaveSteps,
                 () -> {
                     publish(context, LivenessState.BROKEN);
                     publish(context, ReadinessState.REFUSING_TRAFFIC);
                 },
                 Duration.ofSeconds(1));
-    }
-
-    private static void runGuarded(Runnable step) {
-        try {
-            step.run();
-        } catch (RuntimeException | Error e) {
-            GuardedScheduler.logFailure(e);
-        }
     }
 
     /**

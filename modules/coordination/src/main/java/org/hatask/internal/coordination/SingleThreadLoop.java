@@ -41,7 +41,16 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     private int stalledChecks;
 
     public SingleThreadLoop(String name) {
-        firstError = new FirstError("thread " + name);
+        this(name, new FirstError("thread " + name));
+    }
+
+    /** Creates a loop that works for another loop. An {@link Error} on either loop fails the checks of both. */
+    public SingleThreadLoop(String name, SingleThreadLoop owner) {
+        this(name, owner.firstError);
+    }
+
+    private SingleThreadLoop(String name, FirstError firstError) {
+        this.firstError = firstError;
         stallMessage = "thread " + name + " has made no progress for " + STALL_CHECKS + "s";
         ThreadFactory threads = task -> EngineThreads.create(name, task);
         executor = new GuardedScheduler(1, threads) {

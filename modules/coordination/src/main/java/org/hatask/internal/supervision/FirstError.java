@@ -30,7 +30,6 @@ public final class FirstError implements Supervised {
     /** Logs the failure, if there is one, and remembers the first {@link Error}. Never throws. */
     public void report(@Nullable Throwable failure) {
         if (failure != null) {
-            HeapGuard.awaitAvailable();
             if (error == null && isError(failure)) {
                 error = unwrap(failure);
             }

@@ -4,24 +4,19 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The scheduler for HA Task's own timers and event loops, which must not stop silently. Unlike the superclass, this scheduler logs every
- * exception of a {@link Runnable} and keeps running a periodic task that has thrown. The scheduler also pauses while the heap is exhausted
- * (see {@link HeapGuard}), and replaces a thread that died during the exhaustion.
+ * exception of a {@link Runnable} and keeps running a periodic task that has thrown.
  */
 public class GuardedScheduler extends ScheduledThreadPoolExecutor {
 
     private static final Logger log = LoggerFactory.getLogger(GuardedScheduler.class);
 
-    /**
-     * How often to try to start a thread or to queue a task. Bounded, because waiting for the heap does not help if the operating system
-     * refuses a thread.
-     */
-    private static final int TRIES = 3;
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @SuppressWarnings("this-escape") // The factory is not called before the first task is submitted.
     public GuardedScheduler(int threads, ThreadFactory factory) {
@@ -34,50 +29,27 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         try {
             worker.run();
         } catch (Throwable e) {
-            for (int i = 0; i < TRIES; i++) {
-                HeapGuard.awaitAvailable();
+            logFailure(e);
+            while (!isShutdown()) {
                 try {
                     prestartCoreThread();
-                    break;
+                    return;
                 } catch (OutOfMemoryError again) {
-                    // The next submitted task also starts a thread.
+                    LockSupport.parkNanos(RETRY_NANOS);
                 }
             }
-            logFailure(e);
         }
     }
 
-    /** Schedules the task, also for {@link #execute}. Blocks while the heap is exhausted, so no task is lost. */
+    /** Schedules the task, also for {@link #execute}. */
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        Runnable once = null;
-        for (int tries = 1; ; tries++) {
-            try {
-                if (once == null) {
-                    once = once(task);
-                }
-                return super.schedule(once, delay, unit);
-            } catch (OutOfMemoryError e) {
-                if (tries == TRIES) {
-                    failed(e);
-                    throw e;
-                }
-                HeapGuard.awaitAvailable();
-            }
+        try {
+            return super.schedule(() -> runGuarded(task), delay, unit);
+        } catch (Error e) {
+            failed(e); // The caller may be a library that ignores the error.
+            throw e;
         }
-    }
-
-    /**
-     * Makes the task run at most once. A schedule call that failed to start a thread has already queued the task, so the retry queues it
-     * twice.
-     */
-    private Runnable once(Runnable task) {
-        AtomicBoolean started = new AtomicBoolean();
-        return () -> {
-            if (!started.getAndSet(true)) {
-                runGuarded(task);
-            }
-        };
     }
 
     @Override
@@ -91,7 +63,6 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
     }
 
     private void runGuarded(Runnable task) {
-        HeapGuard.awaitAvailable();
         try {
             task.run();
         } catch (Throwable e) {
@@ -104,9 +75,8 @@ public class GuardedScheduler extends ScheduledThreadPoolExecutor {
         logFailure(error);
     }
 
-    /** Logs an unexpected failure of the current thread as soon as heap memory is available. Never throws. */
+    /** Logs an unexpected failure of the current thread. Never throws. */
     public static void logFailure(Throwable error) {
-        HeapGuard.awaitAvailable();
         try {
             log.error(
                     "Unexpected failure on engine thread {}. One internal step of HA Task was aborted."

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * master without doing any work. When a part has failed permanently, the node leaves the cluster and reports Spring Boot's liveness state
  * BROKEN, so that other nodes take over and the platform restarts the process.
  *
- * <p>The supervisor's thread owns the state. To survive an exhausted heap, that thread uses no executor, allocates nothing while all parts
- * work, and repeats a step that throws.
+ * <p>The supervisor's thread owns the state. That thread uses no executor and repeats a step that throws. If the thread itself runs out of
+ * memory, the engine has failed, because any other thread may then have lost work.
  */
 public final class Supervisor implements EngineLifecycle {
 
@@ -29,23 +29,23 @@ public final class Supervisor implements EngineLifecycle {
     private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
 
     private final Supervised[] parts;
-    private final Runnable leave;
+    private final Runnable[] leaveSteps;
     private final Runnable reportBroken;
     private final long periodNanos;
 
     private volatile @Nullable Thread thread;
     private volatile @Nullable EngineFailure failure;
     private boolean leaving;
-    private int loggedExhaustions = HeapGuard.exhaustions();
+    private boolean ranOutOfMemory;
 
     /**
-     * @param leave gives up masterships, leases and the membership; called once, on a thread of its own, and may block
+     * @param leaveSteps give up masterships, leases and the membership; called in order, on a separate thread, and may block
      * @param reportBroken sets the liveness state; called in every period after the failure
      * @param period between two checks; one second except in tests
      */
-    public Supervisor(List<Supervised> parts, Runnable leave, Runnable reportBroken, Duration period) {
+    public Supervisor(List<Supervised> parts, List<Runnable> leaveSteps, Runnable reportBroken, Duration period) {
         this.parts = parts.toArray(Supervised[]::new);
-        this.leave = leave;
+        this.leaveSteps = leaveSteps.toArray(Runnable[]::new);
         this.reportBroken = reportBroken;
         this.periodNanos = period.toNanos();
     }
@@ -66,20 +66,18 @@ public final class Supervisor implements EngineLifecycle {
         while (thread == Thread.currentThread()) {
             try {
                 supervise();
+            } catch (OutOfMemoryError e) {
+                ranOutOfMemory = true;
             } catch (Throwable e) {
-                if (HeapGuard.isAvailable()) {
-                    GuardedScheduler.logFailure(e);
-                }
+                GuardedScheduler.logFailure(e);
             }
             LockSupport.parkNanos(periodNanos);
         }
     }
 
     private void supervise() {
-        if (HeapGuard.isAvailable() && loggedExhaustions != HeapGuard.exhaustions()) {
-            loggedExhaustions = HeapGuard.exhaustions();
-            log.warn(
-                    "The heap was exhausted. HA Task paused and now resumes. Find the code that filled the heap, or raise -Xmx");
+        if (ranOutOfMemory && failure == null) {
+            failure = new EngineFailure("the process ran out of memory", Instant.now());
         }
         for (int i = 0; i < parts.length && failure == null; i++) {
             String reason = parts[i].check();
@@ -93,7 +91,7 @@ public final class Supervisor implements EngineLifecycle {
         }
         try {
             if (!leaving) {
-                EngineThreads.create("ha-supervisor-leave", leave).start();
+                EngineThreads.create("ha-supervisor-leave", this::leave).start();
                 leaving = true;
                 log.error(
                         "The HA Task engine has failed: {}. This node leaves the cluster and its liveness is BROKEN. Restart the"
@@ -103,6 +101,26 @@ public final class Supervisor implements EngineLifecycle {
         } finally {
             reportBroken.run();
         }
+    }
+
+    private void leave() {
+        for (Runnable step : leaveSteps) {
+            while (!tryStep(step) && isRunning()) {
+                LockSupport.parkNanos(periodNanos);
+            }
+        }
+    }
+
+    /** Returns false if the step must be repeated, because the heap is still full. */
+    private static boolean tryStep(Runnable step) {
+        try {
+            step.run();
+        } catch (OutOfMemoryError e) {
+            return false;
+        } catch (Throwable e) {
+            GuardedScheduler.logFailure(e);
+        }
+        return true;
     }
 
     @Override

@@ -33,6 +33,17 @@ class SingleThreadLoopTest {
     }
 
     @Test
+    void errorOnALoopThatWorksForThisLoopFailsTheCheck() {
+        try (SingleThreadLoop statements = new SingleThreadLoop("statements", loop)) {
+            statements.execute(() -> {
+                throw new OutOfMemoryError("injected");
+            });
+
+            await().untilAsserted(() -> assertThat(loop.check()).contains("OutOfMemoryError: injected"));
+        }
+    }
+
+    @Test
     void errorInTheCallbackOfAFutureFailsTheCheck() {
         CompletableFuture.completedFuture(1)
                 .thenRunAsync(

@@ -7,7 +7,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.HeapGuard;
 
 /**
  * Creates numbered daemon threads for HA Task's own work. The threads inherit no thread-locals. Otherwise the tenant or
@@ -40,13 +39,7 @@ public final class DaemonThreads implements ThreadFactory {
 
     private static ThreadPoolExecutor pool(int core, int max, String prefix) {
         return new ThreadPoolExecutor(
-                core, max, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix)) {
-            @Override
-            protected void beforeExecute(Thread thread, Runnable task) {
-                // While the heap is full, wait instead of losing the job to an OutOfMemoryError.
-                HeapGuard.awaitAvailable();
-            }
-        };
+                core, max, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DaemonThreads(prefix));
     }
 
     @Override

@@ -14,7 +14,6 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
 import org.hatask.internal.execute.TaskObserver.RunObserver;
-import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -143,7 +142,6 @@ final class MethodCaller {
             error = e;
         }
         StopCause stop = runningAttempt.stopReasonAtFinish(error != null);
-        HeapGuard.awaitAvailable(); // Otherwise the outcome could be lost while another task fills the heap.
         observed.returned();
         return new MethodResult(observed, result, error, stop);
     }

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -21,7 +22,6 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,14 +44,20 @@ final class LinkClient implements Connector {
     private final boolean useProxy;
     private final ClientPool plainClients = new ClientPool(emptyTrustStore());
     private ClientPool tlsClients = new ClientPool(ClientTls.platformDefault());
-    /** How often the heap had been exhausted when the pools were last checked. */
-    private int seenHeapExhaustions = HeapGuard.exhaustions();
+
+    /** An HTTP client with the threads that it has started. */
+    private record Client(HttpClient http, List<Thread> threads) {
+
+        boolean hasDied() {
+            return !threads.stream().allMatch(Thread::isAlive);
+        }
+    }
 
     /** HTTP clients with the same TLS settings. The settings of a client are fixed, so new settings need a new pool. */
     private static final class ClientPool {
 
         private final ClientTls tls;
-        private final List<HttpClient> clients = new ArrayList<>();
+        private final List<Client> clients = new ArrayList<>();
         private int nextIndex;
 
         ClientPool(ClientTls tls) {
@@ -99,21 +105,9 @@ final class LinkClient implements Connector {
             if (e.getCause() instanceof ConnectException) {
                 // Throws a more precise exception if the connection was refused.
                 probe(uri);
-            } else if (isClosed(e)) {
-                discard(client);
             }
             throw e;
         }
-    }
-
-    /** Returns whether the thread of an HTTP client has died. The JDK reports that only by this message. */
-    private static boolean isClosed(Throwable error) {
-        return String.valueOf(error.getMessage()).contains("selector manager closed");
-    }
-
-    private synchronized void discard(HttpClient client) {
-        plainClients.clients.remove(client);
-        tlsClients.clients.remove(client);
     }
 
     /** Selects the proxy as the JDK's client does: by the HTTP address, and only if the first proxy is an HTTP proxy. */
@@ -152,13 +146,6 @@ final class LinkClient implements Connector {
     }
 
     private synchronized HttpClient client(String scheme, ClientTls tls) {
-        if (seenHeapExhaustions != HeapGuard.exhaustions()) {
-            // An OutOfMemoryError may have killed the thread of a client, which never recovers. Use new clients for new
-            // links. The old clients that are healthy keep serving their open links.
-            seenHeapExhaustions = HeapGuard.exhaustions();
-            plainClients.clients.clear();
-            tlsClients.clients.clear();
-        }
         if (scheme.equals("ws")) {
             return next(plainClients);
         }
@@ -169,13 +156,16 @@ final class LinkClient implements Connector {
     }
 
     private HttpClient next(ClientPool pool) {
+        pool.clients.removeIf(Client::hasDied);
         if (pool.clients.size() < Math.min(Runtime.getRuntime().availableProcessors(), MAX_CLIENTS)) {
             pool.clients.add(create(pool.tls));
         }
-        return pool.clients.get(Math.floorMod(pool.nextIndex++, pool.clients.size()));
+        return pool.clients
+                .get(Math.floorMod(pool.nextIndex++, pool.clients.size()))
+                .http();
     }
 
-    private HttpClient create(ClientTls tls) {
+    private Client create(ClientTls tls) {
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .proxy(proxySelector())
@@ -189,7 +179,26 @@ final class LinkClient implements Connector {
         if (!tls.protocols().isEmpty()) {
             builder.sslParameters(new SSLParameters(null, tls.protocols().toArray(String[]::new)));
         }
-        return builder.build();
+        return build(builder);
+    }
+
+    /**
+     * Builds the client in a new thread group, which shows the client's selector thread. If that thread dies, every dial
+     * times out, and JDK 17 gives no other sign.
+     */
+    private static Client build(HttpClient.Builder builder) {
+        ThreadGroup group = new ThreadGroup("ha-link");
+        return CompletableFuture.supplyAsync(
+                        () -> new Client(builder.build(), otherThreads(group)),
+                        work -> new Thread(group, work, "ha-link-setup").start())
+                .join();
+    }
+
+    private static List<Thread> otherThreads(ThreadGroup group) {
+        Thread[] threads = new Thread[group.activeCount()];
+        return Arrays.stream(threads, 0, group.enumerate(threads))
+                .filter(thread -> thread != Thread.currentThread())
+                .toList();
     }
 
     /** Forwards the events of a WebSocket to the endpoint. Called by one thread at a time. */

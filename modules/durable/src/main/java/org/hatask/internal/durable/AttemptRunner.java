@@ -33,7 +33,6 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Timeouts;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.FirstError;
-import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -160,7 +159,6 @@ final class AttemptRunner {
     /** Runs the next phase of a task when the future completes, and reports an exception of that phase. */
     private <T> void whenComplete(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> nextPhase) {
         future.whenComplete((value, error) -> {
-            HeapGuard.awaitAvailable();
             try {
                 nextPhase.accept(value, error);
             } catch (RuntimeException | Error e) {

@@ -17,7 +17,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
@@ -138,7 +137,6 @@ final class ChangeWriter implements AutoCloseable {
     private void run() {
         while (!Thread.interrupted() && (state.get() == WriterState.OPEN || !pendingChanges.isEmpty())) {
             try {
-                HeapGuard.awaitAvailable();
                 writeNextBatch();
                 wakeUps.drainPermits();
             } catch (InterruptedException e) {
@@ -306,13 +304,11 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void complete(PendingChange change, WriteResult result) {
-        HeapGuard.awaitAvailable();
         change.result.complete(result);
         pendingChanges.remove(change);
     }
 
     private void fail(PendingChange change, Throwable error) {
-        HeapGuard.awaitAvailable();
         change.result.completeExceptionally(error);
         pendingChanges.remove(change);
     }

@@ -74,6 +74,9 @@ final class PeriodicJob {
                 scheduler.execute(task);
             } catch (RejectedExecutionException e) {
                 log.debug("Skipped a background job for durable tasks, because this node is stopping");
+            } catch (Error e) {
+                runRequested.set(false); // Otherwise every later request would be ignored.
+                throw e;
             }
         }
     }

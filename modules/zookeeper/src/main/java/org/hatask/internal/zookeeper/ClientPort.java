@@ -53,6 +53,7 @@ final class ClientPort extends NIOServerCnxnFactory {
     private static final int RESPONSE_SESSION_ID = 12;
 
     private final ServerLogin login;
+    private volatile boolean stopped;
 
     // Guarded by this.
     private final Set<CheckedConnection> unauthenticatedConnections = new LinkedHashSet<>();
@@ -61,6 +62,17 @@ final class ClientPort extends NIOServerCnxnFactory {
 
     ClientPort(ServerLogin login) {
         this.login = login;
+    }
+
+    /** Stops listening. ZooKeeper also calls this method when a thread of this port dies, and when the peer ends. */
+    @Override
+    public void stop() {
+        stopped = true;
+        super.stop();
+    }
+
+    boolean isStopped() {
+        return stopped;
     }
 
     /** Closes the oldest connection at the limit. Refusing the newest one would let idle connections lock out the nodes. */

@@ -41,9 +41,13 @@ final class EmbeddedZooKeeper implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
 
+    private final ServerCnxnFactory connectionFactory;
+    private final boolean standalone;
     private final Runnable stopAction;
 
-    private EmbeddedZooKeeper(Runnable stopAction) {
+    private EmbeddedZooKeeper(ServerCnxnFactory connectionFactory, boolean standalone, Runnable stopAction) {
+        this.connectionFactory = connectionFactory;
+        this.standalone = standalone;
         this.stopAction = stopAction;
     }
 
@@ -104,7 +108,7 @@ final class EmbeddedZooKeeper implements AutoCloseable {
                     ? startPeer(config, connectionFactory)
                     : startStandalone(config, connectionFactory);
             snapshotCleaner.start();
-            return new EmbeddedZooKeeper(() -> {
+            return new EmbeddedZooKeeper(connectionFactory, !config.isDistributed(), () -> {
                 snapshotCleaner.shutdown();
                 stopAction.run();
             });
@@ -185,6 +189,14 @@ final class EmbeddedZooKeeper implements AutoCloseable {
             root = root.getCause();
         }
         return root.toString();
+    }
+
+    /** Returns whether the server has stopped permanently. A peer that only waits for a quorum has not stopped. */
+    boolean hasStopped() {
+        if (standalone && !connectionFactory.getZooKeeperServer().isRunning()) {
+            return true;
+        }
+        return connectionFactory instanceof ClientPort port && port.isStopped();
     }
 
     @Override

@@ -4,8 +4,6 @@ import java.time.Duration;
 import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Hosts a ZooKeeper server in this process, and retries until the server has started or this object is closed. A start
@@ -14,11 +12,9 @@ import org.slf4j.LoggerFactory;
  */
 public abstract sealed class HostedServer implements AutoCloseable, Supervised permits DevelopmentServer, EnsemblePeer {
 
-    private static final Logger log = LoggerFactory.getLogger(HostedServer.class);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
 
     private final SingleThreadLoop thread = new SingleThreadLoop("ha-zookeeper-server");
-    private final RepairTimer repairTimer = new RepairTimer();
     private final Duration retryDelay;
     private volatile @Nullable EmbeddedZooKeeper server;
     private boolean closed;
@@ -53,25 +49,11 @@ public abstract sealed class HostedServer implements AutoCloseable, Supervised p
         return server != null;
     }
 
-    /**
-     * Restarts the server after the heap was exhausted. An {@code OutOfMemoryError} may have killed one of the server's
-     * threads, and ZooKeeper does not replace them.
-     */
+    /** Fails if the server has stopped by itself, which ZooKeeper does when one of the server's threads dies. */
     @Override
     public @Nullable String check() {
-        if (repairTimer.isDue()) {
-            thread.execute(this::restart);
-        }
-        return thread.check();
-    }
-
-    private void restart() {
-        if (isHosting()) {
-            log.warn(
-                    "Restarting the embedded ZooKeeper server, because the heap was exhausted. Its data and sessions are kept");
-            stop();
-            keepTrying();
-        }
+        EmbeddedZooKeeper current = server;
+        return current != null && current.hasStopped() ? "the embedded ZooKeeper server has stopped" : thread.check();
     }
 
     private void stop() {

@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +38,6 @@ final class PendingRequests {
         }
 
         void complete(T value) {
-            HeapGuard.awaitAvailable();
             response.complete(value);
             owner.pending.remove(this);
         }

@@ -11,7 +11,6 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.coordination.Store;
-import org.hatask.internal.supervision.HeapGuard;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +73,6 @@ final class ZooKeeperConnection {
     }
 
     private void stateChanged(ConnectionState newState) {
-        HeapGuard.awaitAvailable();
         switch (newState) {
             case CONNECTED, RECONNECTED -> connected();
             case SUSPENDED -> {

@@ -21,7 +21,6 @@ import org.hatask.internal.coordination.SingleThreadLoop;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +51,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
     private final CoordinationProblems problems;
-    private final List<Supervised> clientSupervisors = new CopyOnWriteArrayList<>();
+    private final List<Supervised> clientMonitors = new CopyOnWriteArrayList<>();
     private final ZooKeeperConnection connection;
 
     private Connectivity state = Connectivity.CONNECTING;
@@ -112,19 +111,19 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 });
         String ownServer = settings.ownServer();
         HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        ClientSupervisor clientSupervisor = new ClientSupervisor(
+        ClientMonitor clientMonitor = new ClientMonitor(
                 (servers, sessionTimeout) -> ownServer == null
                         ? lookup.servers(servers)
                         : LocalFirstHostProvider.of(ownServer, lookup.servers(servers), sessionTimeout),
                 settings.login());
-        builder.zookeeperFactory(clientSupervisor);
+        builder.zookeeperFactory(clientMonitor);
         String auth = settings.auth();
         if (auth != null) {
             builder.authorization("digest", auth.getBytes(StandardCharsets.UTF_8));
         }
         CuratorFramework client = builder.build();
-        client.getConnectionStateListenable().addListener(clientSupervisor);
-        clientSupervisors.add(clientSupervisor);
+        client.getConnectionStateListenable().addListener(clientMonitor);
+        clientMonitors.add(clientMonitor);
         return client;
     }
 
@@ -134,11 +133,8 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
      */
     @Override
     public @Nullable String check() {
-        if (!HeapGuard.isAvailable()) {
-            return null; // Running out of memory during a repair would leave the client broken.
-        }
         connection.requests().expire();
-        for (Supervised client : clientSupervisors) {
+        for (Supervised client : clientMonitors) {
             String failure = client.check();
             if (failure != null) {
                 return failure;

@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.server.SyncRequestProcessor;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
@@ -197,5 +199,20 @@ class EmbeddedServersTest {
     private <T extends AutoCloseable> T open(T each) {
         opened.add(each);
         return each;
+    }
+
+    @Test
+    void aServerWhoseThreadHasDiedIsAFailure() {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        DevelopmentServer server = open(new DevelopmentServer(FreePorts.one(), directory, TestNode.TICK, LOGIN));
+        server.start();
+        await().atMost(LONG).until(server::isHosting);
+        assertThat(server.check()).isNull();
+
+        Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread instanceof SyncRequestProcessor && !before.contains(thread))
+                .forEach(Thread::interrupt);
+
+        await().atMost(LONG).untilAsserted(() -> assertThat(server.check()).contains("has stopped"));
     }
 }

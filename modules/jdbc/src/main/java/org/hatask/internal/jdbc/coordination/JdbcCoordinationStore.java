@@ -37,7 +37,6 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.coordination.CoordinationTables.VersionProbe;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -136,7 +135,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     public static JdbcCoordinationStore create(DataSource dataSource, JdbcCoordinationSettings settings) {
         JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource, settings);
         SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
-        SingleThreadLoop statementThread = new SingleThreadLoop("ha-coordination-jdbc");
+        SingleThreadLoop statementThread = new SingleThreadLoop("ha-coordination-jdbc", loop);
         try {
             tables.checkTables();
         } catch (SQLException e) {
@@ -153,10 +152,8 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 statementThread.execute(() -> {
                     try {
                         T value = callback.run(tables);
-                        HeapGuard.awaitAvailable();
                         response.complete(value);
                     } catch (SQLException | RuntimeException e) {
-                        HeapGuard.awaitAvailable();
                         response.completeExceptionally(e);
                     } catch (Error e) {
                         // The statement's outcome is unknown, so the error is handled like a lost connection.

@@ -28,7 +28,6 @@ import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.internal.durable.ClaimTurns;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.internal.supervision.HeapGuard;
 import org.hatask.internal.text.OneLine;
 import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
@@ -691,7 +690,6 @@ final class CacheSynchronizer implements AutoCloseable {
                         try {
                             task.run();
                         } catch (RuntimeException | Error e) {
-                            HeapGuard.awaitAvailable();
                             markUnsynced("an unexpected error: " + e, false);
                             log.error(
                                     "Unexpected error in the ZooKeeper task store. This node reloads its cache of the tasks from ZooKeeper; no task runs again because of this",

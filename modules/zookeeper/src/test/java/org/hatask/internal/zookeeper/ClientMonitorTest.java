@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** The test calls {@code check()} in place of the supervisor. */
-class ClientSupervisorTest {
+class ClientMonitorTest {
 
     private TestingServer server;
     private ZooKeeperStore store;
@@ -59,21 +59,16 @@ class ClientSupervisorTest {
     }
 
     @Test
-    void deadEventThreadLeadsToANewSessionAndOpenRequestsAreAnswered() throws Exception {
+    void deadEventThreadIsAFailureAndOpenRequestsAreAnswered() throws Exception {
         CompletableFuture<Thread> events = new CompletableFuture<>();
         handle().exists("/", false, (code, path, context, stat) -> events.complete(Thread.currentThread()), null);
         events.join().interrupt();
         events.join().join();
         CompletableFuture<StoreResponse> dropped = first.read(List.of("/"));
 
-        await().until(() -> {
-            assertThat(store.check()).isNull();
-            ZooKeeperSession now = store.session();
-            return now != null && now.id() != first.id() && dropped.isDone();
-        });
+        await().untilAsserted(() -> assertThat(store.check()).contains("has died"));
 
         assertThat(dropped.join().result()).isEqualTo(StoreResponse.ResultCode.UNKNOWN);
-        assertThat(store.session().read(List.of("/")).join().isDone()).isTrue();
     }
 
     /** Escapes the send thread's handler by failing again when it is logged, as any error can while the heap is full. */
@@ -90,11 +85,11 @@ class ClientSupervisorTest {
     }
 
     @Test
-    void deadSendThreadLeadsToANewHandle() throws Exception {
+    void deadSendThreadIsAFailure() throws Exception {
         CompletableFuture<Thread> sendThread = new CompletableFuture<>();
         Logger clientLog = (Logger) LoggerFactory.getLogger(ClientCnxn.class);
         clientLog.setLevel(Level.WARN);
-        ClientSupervisor supervision = new ClientSupervisor(
+        ClientMonitor monitor = new ClientMonitor(
                 (servers, timeout) -> new StaticHostProvider(HostLookup.addresses(servers), name -> {
                     if (sendThread.complete(Thread.currentThread())) {
                         throw new Unloggable();
@@ -105,15 +100,18 @@ class ClientSupervisorTest {
         try (CuratorFramework client = CuratorFrameworkFactory.builder()
                 .connectString(server.getConnectString())
                 .retryPolicy(new RetryOneTime(1))
-                .zookeeperFactory(supervision)
+                .zookeeperFactory(monitor)
                 .build()) {
             client.start();
             await().until(() -> !sendThread.join().isAlive());
 
-            await().until(() -> {
-                supervision.check();
-                return client.getZookeeperClient().isConnected();
-            });
+            try {
+                await().untilAsserted(() -> assertThat(monitor.check()).contains("has died"));
+            } finally {
+                // Closing the client would otherwise wait for the dead thread.
+                client.getZookeeperClient().getZooKeeper().register(event -> {});
+                client.getZookeeperClient().getZooKeeper().getTestable().injectSessionExpiration();
+            }
         } finally {
             clientLog.setLevel(null);
         }
