@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-import java.net.ConnectException;
+import java.io.IOException;
 import java.net.URI;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -20,17 +20,17 @@ interface Connector {
      * @param greeting the first handshake message, sent as {@link Handshake#HEADER}
      * @param endpoint receives the events of the connection
      * @throws ExecutionException if connecting fails; {@link DialError} classifies the cause
-     * @throws ConnectException if no process listens at the address
+     * @throws RefusedException if no process listens at the address
      */
     void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
-            throws InterruptedException, ExecutionException, ConnectException;
+            throws InterruptedException, ExecutionException, RefusedException;
 
     /**
      * Checks whether a process listens at the address. Other errors are left for {@link #connect} to report.
      *
-     * @throws ConnectException if no process listens at the address
+     * @throws RefusedException if no process listens at the address
      */
-    void probe(URI uri) throws ConnectException;
+    void probe(URI uri) throws RefusedException;
 
     /** Returns the host and port of the proxy through which this connector reaches the address, or null. May block. */
     default @Nullable String proxyFor(URI uri) {
@@ -39,4 +39,10 @@ interface Connector {
 
     /** Stops accepting connections, if this connector also accepts them. */
     default void close() {}
+
+    /** Reports that the machine responds, but no process listens at the address. Only this error is evidence of a crash. */
+    final class RefusedException extends IOException {
+
+        private static final long serialVersionUID = 1L;
+    }
 }

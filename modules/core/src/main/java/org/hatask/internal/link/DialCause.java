@@ -30,8 +30,9 @@ enum DialCause {
             + " ha.node.host and ha.node.port on %1$s to an address that bypasses the proxy"),
     NEEDS_TLS("If this port expects TLS, set ha.node.scheme=https on %1$s. Otherwise check ha.node.port, and that a"
             + " proxy forwards WebSocket upgrades"),
-    NO_TLS("This port does not use TLS. Set ha.node.port on %1$s to its TLS port, or set ha.node.scheme=http"),
-    TLS("Check the certificate of %1$s (server.ssl, or its proxy), and ha.link.ssl.bundle on %2$s"),
+    TLS(
+            "Check the certificate of %1$s (server.ssl, or its proxy), and ha.link.ssl.bundle on %2$s. If this port does not"
+                    + " use TLS, set ha.node.port on %1$s to its TLS port, or set ha.node.scheme=http"),
     JVM_PROXY("Check the proxy. To connect directly, set ha.link.use-proxy=false on %2$s, or add the host to"
             + " http.nonProxyHosts"),
     OTHER("Check the logs of %1$s and %2$s");

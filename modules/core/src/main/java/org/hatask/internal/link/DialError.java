@@ -14,7 +14,6 @@ import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
@@ -40,7 +39,7 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
     private static final int UPGRADED = 101;
 
     static DialError of(Throwable error, Node target) {
-        if (isRefused(error)) {
+        if (error instanceof Connector.RefusedException) {
             return new DialError("connection refused", DialCause.REFUSED, DialFailure.REFUSED, true);
         }
         if (find(error, UnknownHostException.class) != null || find(error, UnresolvedAddressException.class) != null) {
@@ -50,12 +49,9 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
         if (tlsError != null) {
             boolean connectionBroke =
                     find(error, EOFException.class) != null || find(error, SocketException.class) != null;
-            // The JDK reports a response without TLS only by its message.
-            boolean plain =
-                    String.valueOf(tlsError.getMessage()).matches("(?s).*(plaintext|[Uu]nrecognized (SSL|record)).*");
             return new DialError(
                     tlsReason(error, tlsError, target),
-                    plain ? DialCause.NO_TLS : connectionBroke ? DialCause.CLOSED : DialCause.TLS,
+                    connectionBroke ? DialCause.CLOSED : DialCause.TLS,
                     connectionBroke ? DialFailure.BROKEN : DialFailure.OTHER,
                     false);
         }
@@ -133,26 +129,18 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
                     + " the server's SSL bundle if that property is not set";
         }
         CertificateException certificate = find(error, CertificateException.class);
-        // The first letter is omitted, because the JDK's messages use both "Subject" and "subject".
-        if (certificate != null && String.valueOf(certificate.getMessage()).contains("ubject alternative")) {
+        // The JDK's check of the host name throws this class, and its checks of the chain throw subclasses.
+        if (certificate != null && certificate.getClass() == CertificateException.class) {
             return "the peer's TLS certificate is not valid for " + target.uri().getHost()
                     + "; issue a certificate with that subject alternative name, or set ha.node.host on " + target.id()
                     + " to a name in the certificate";
         }
-        String message = String.valueOf(tlsError.getMessage());
-        if (message.contains("fatal alert")) {
-            return "the peer aborted the TLS handshake (" + message
-                    + "); if the peer requires client certificates, it must trust the certificate in ha.link.ssl.bundle, or in "
-                    + "the server's SSL bundle if that property is not set";
+        if (certificate != null) {
+            return "TLS failed: " + certificate.getClass().getSimpleName();
         }
-        return "TLS failed: " + (certificate != null ? certificate.getClass().getSimpleName() : message);
-    }
-
-    /** Returns whether the remote machine refused the connection. Checks the message, because timeouts use the same exception. */
-    private static boolean isRefused(Throwable error) {
-        ConnectException connect = find(error, ConnectException.class);
-        return connect != null
-                && String.valueOf(connect.getMessage()).toLowerCase(Locale.ROOT).contains("refused");
+        return "TLS failed (" + tlsError.getMessage()
+                + "); if the peer requires client certificates, it must trust the certificate in ha.link.ssl.bundle, or in "
+                + "the server's SSL bundle if that property is not set";
     }
 
     /** Returns whether no TCP connection was made. A machine that is down is not worth a quick retry. */

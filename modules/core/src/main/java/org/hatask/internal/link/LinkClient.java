@@ -40,6 +40,9 @@ final class LinkClient implements Connector {
     /** The maximum number of HTTP clients, and so of reading threads, per pool. */
     private static final int MAX_CLIENTS = 4;
 
+    /** Shorter than the connect timeout of an operating system. Linux gives up after 3s with its lowest setting. */
+    private static final Duration LATEST_REFUSAL = Duration.ofMillis(2500);
+
     private final Duration connectTimeout;
     private final boolean useProxy;
     private final ClientPool plainClients = new ClientPool(emptyTrustStore());
@@ -89,7 +92,7 @@ final class LinkClient implements Connector {
 
     @Override
     public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
-            throws InterruptedException, ExecutionException, ConnectException {
+            throws InterruptedException, ExecutionException, RefusedException {
         HttpClient client = client(uri.getScheme(), tls);
         CompletableFuture<WebSocket> opening = client.newWebSocketBuilder()
                 .subprotocols(LinkServer.SUBPROTOCOL)
@@ -131,16 +134,20 @@ final class LinkClient implements Connector {
      * hides whether the connection was refused. Only a refusal distinguishes a dead process from an unreachable machine.
      */
     @Override
-    public void probe(URI uri) throws ConnectException {
+    public void probe(URI uri) throws RefusedException {
         if (proxyFor(uri) != null) {
             return;
         }
         int port = uri.getPort() >= 0 ? uri.getPort() : "wss".equals(uri.getScheme()) ? 443 : 80;
+        InetSocketAddress address = new InetSocketAddress(uri.getHost(), port);
+        long start = System.nanoTime();
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(new InetSocketAddress(uri.getHost(), port), Math.toIntExact(connectTimeout.toMillis()));
-        } catch (ConnectException e) {
-            throw e;
+            socket.connect(address, Math.toIntExact(connectTimeout.toMillis()));
         } catch (IOException e) {
+            // A socket also throws ConnectException for the operating system's timeout, and the message is translated.
+            if (e instanceof ConnectException && System.nanoTime() - start < LATEST_REFUSAL.toNanos()) {
+                throw new RefusedException();
+            }
             log.trace("Probe of {} failed: {}", uri, e.toString());
         }
     }

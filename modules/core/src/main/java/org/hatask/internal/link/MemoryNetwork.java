@@ -1,6 +1,5 @@
 package org.hatask.internal.link;
 
-import java.net.ConnectException;
 import java.net.URI;
 import java.security.SecureRandom;
 import java.util.Set;
@@ -37,10 +36,10 @@ public final class MemoryNetwork {
         ports.remove(port);
     }
 
-    MemoryPort findPort(URI uri) throws ConnectException {
+    MemoryPort findPort(URI uri) throws Connector.RefusedException {
         return ports.stream()
                 .filter(port -> port.listensAt(uri))
                 .findFirst()
-                .orElseThrow(() -> new ConnectException("Connection refused"));
+                .orElseThrow(Connector.RefusedException::new);
     }
 }

@@ -1,7 +1,6 @@
 package org.hatask.internal.link;
 
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;
@@ -89,7 +88,7 @@ public final class MemoryPort implements Connector {
     }
 
     @Override
-    public void probe(URI uri) throws ConnectException {
+    public void probe(URI uri) throws RefusedException {
         if (!disconnected) {
             network.findPort(uri);
         }
@@ -97,7 +96,7 @@ public final class MemoryPort implements Connector {
 
     @Override
     public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
-            throws ExecutionException, ConnectException {
+            throws ExecutionException, RefusedException {
         MemoryPort remotePort = network.findPort(uri);
         LinkAcceptor remoteAcceptor = remotePort.acceptor;
         if (disconnected || remotePort.disconnected || remoteAcceptor == null) {

@@ -86,7 +86,7 @@ class DialCauseTest {
     void tlsToAPlainPortPointsToTheScheme() {
         Node target = aNode("c", "tls").at("https://localhost:" + peer.port()).build();
 
-        assertThat(failure(dialler, target).cause()).isEqualTo(DialCause.NO_TLS);
+        assertThat(failure(dialler, target).cause().remedy("c", "a")).endsWith("set ha.node.scheme=http");
     }
 
     /** Uses the exception of the JDK's client, because a test must not query a name server. */

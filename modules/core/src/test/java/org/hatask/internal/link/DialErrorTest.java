@@ -28,7 +28,9 @@ class DialErrorTest {
 
     @Test
     void onlyConnectionRefusedCountsAsARefusal() {
-        assertThat(failure(new ConnectException("Connection refused"))).isEqualTo(DialFailure.REFUSED);
+        assertThat(DialError.of(new Connector.RefusedException(), TestNode.node("b", 1))
+                        .failure())
+                .isEqualTo(DialFailure.REFUSED);
         assertThat(failure(new ConnectException("Connection timed out"))).isEqualTo(DialFailure.OTHER);
     }
 
