@@ -32,7 +32,7 @@ final class DueQueues {
      */
     static final String WITH_HEADS_IN_POSTGRESQL = """
             WITH RECURSIVE heads AS (
-                SELECT w.*, %d AS ready_level, CAST(NULL AS int8) AS ready_at
+                SELECT w.*, %s AS ready_level, CAST(NULL AS int8) AS ready_at
                 FROM unnest((SELECT CAST(:tasks AS text[])), (SELECT CAST(:signatures AS text[])))
                      WITH ORDINALITY w (task, signature, number)
                 WHERE task NOT IN (SELECT p.task FROM {paused} p WHERE p.cluster = {cluster})

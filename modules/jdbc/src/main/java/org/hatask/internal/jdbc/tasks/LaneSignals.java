@@ -41,13 +41,13 @@ final class LaneSignals {
             "{h2 SELECT id FROM FINAL TABLE (}" + INSERT + "{h2 )}{postgresql  RETURNING id}";
 
     private static final String NEXT_PAGE = """
-            {first %d SELECT id, lane, due_at FROM {signals} {index signal_lane}
+            {first %s SELECT id, lane, due_at FROM {signals} {index signal_lane}
              WHERE cluster = {cluster} AND lane > :after ORDER BY {h2 cluster,} lane}
             """.formatted(PAGE);
 
     /** The condition {@code ready_at >= 0} selects the partial index of PostgreSQL. */
     private static final String NEWEST_READY = """
-            {first %d SELECT id, lane, due_at FROM {signals} {index signal_ready}
+            {first %s SELECT id, lane, due_at FROM {signals} {index signal_ready}
              WHERE cluster = {cluster} AND ready_at >= 0 AND ready_at <= :until ORDER BY {h2 cluster,} ready_at DESC}
             """.formatted(PAGE);
 

@@ -46,11 +46,11 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
             """.formatted(COLUMNS);
 
     private static final String UNDER_OTHER_LIMITS = """
-            ({first %1$d SELECT # AS slot, %2$s {index lane_limits}
+            ({first %1$s SELECT # AS slot, %2$s {index lane_limits}
               WHERE cluster = {cluster} AND queue = :queue# AND limits > 0 AND limits < :limits#
               ORDER BY {h2 cluster, queue,} limits})
             UNION ALL
-            ({first %1$d SELECT # AS slot, %2$s {index lane_limits}
+            ({first %1$s SELECT # AS slot, %2$s {index lane_limits}
               WHERE cluster = {cluster} AND queue = :queue# AND {postgresql limits > 0 AND} limits > :limits#
               ORDER BY {h2 cluster, queue,} limits})
             """.formatted(BATCH, COLUMNS);
@@ -81,7 +81,7 @@ record LaneTables(SqlSession session, LaneSignals signals, Instant now) {
             """;
 
     private static final String OLD_STARTS = """
-            {first %d SELECT rate FROM {rates} {index rate_expiry}
+            {first %s SELECT rate FROM {rates} {index rate_expiry}
              WHERE cluster = {cluster} AND keep_until >= 0 AND keep_until < :before ORDER BY {h2 cluster,} keep_until}
             """.formatted(SqlSession.MAX_LIST);
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
+import java.util.Set;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
@@ -16,6 +17,12 @@ import org.springframework.util.StringUtils;
 
 /** Translates SQL exceptions into task store exceptions, whose messages include a remedy. */
 final class SqlErrors {
+
+    private static final int ER_NET_PACKET_TOO_LARGE = 1153;
+
+    /** The classes are named, because the drivers are optional. */
+    private static final Set<String> PACKET_EXCEPTIONS = Set.of(
+            "com.mysql.cj.jdbc.exceptions.PacketTooBigException", "org.mariadb.jdbc.export.MaxAllowedPacketException");
 
     private final SQLExceptionTranslator translator = new SQLExceptionSubclassTranslator();
     private final JdbcStoreSettings settings;
@@ -71,9 +78,14 @@ final class SqlErrors {
                 e);
     }
 
-    /** Returns whether the MySQL or MariaDB driver rejected a statement as too large to send. */
+    /** Returns whether the server or the driver of MySQL or MariaDB rejected a statement as too large. */
     private static boolean isTooLarge(SQLException e) {
-        return String.valueOf(e.getMessage()).contains("max_allowed_packet");
+        for (Throwable cause : e) {
+            if (PACKET_EXCEPTIONS.contains(cause.getClass().getName())) {
+                return true;
+            }
+        }
+        return e.getErrorCode() == ER_NET_PACKET_TOO_LARGE;
     }
 
     /**

@@ -48,7 +48,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .replace("{since}", "ended_at");
 
     /** The schema scripts repeat this condition for the column {@code retained_since}. */
-    private static final String NOT_IN_A_BATCH = "(LEFT(id, %d) <> '%s' OR CHAR_LENGTH(id) <> %d)"
+    private static final String NOT_IN_A_BATCH = "(LEFT(id, %s) <> '%s' OR CHAR_LENGTH(id) <> %s)"
             .formatted(BatchIds.PREFIX.length(), BatchIds.PREFIX, BatchIds.MEMBER_ID_LENGTH);
 
     private static final String LOCK_BY_ID = """

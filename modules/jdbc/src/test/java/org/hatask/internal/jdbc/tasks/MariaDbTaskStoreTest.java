@@ -4,9 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.StoreUnavailableException;
@@ -61,6 +68,23 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             }
             assertThat(store.replace(List.of(Transitions.cancel(task, store.now()))))
                     .containsExactly(true);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mariadb:", "jdbc:mysql:"})
+    void anOversizedPacketIsAPermanentError(String driver) throws SQLException {
+        Properties properties = new Properties();
+        properties.putAll(Map.of("user", server.user(), "maxAllowedPacket", "20000"));
+        try (Connection connection =
+                        DriverManager.getConnection(server.url().replace("jdbc:mariadb:", driver), properties);
+                PreparedStatement update = connection.prepareStatement("UPDATE ha_task SET version = 1 WHERE id = ?")) {
+            update.setString(1, "x".repeat(30_000));
+
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(update::executeUpdate)
+                    .extracting(error -> new SqlErrors(settings()).translate(error, database()))
+                    .isExactlyInstanceOf(TaskStoreException.class);
         }
     }
 

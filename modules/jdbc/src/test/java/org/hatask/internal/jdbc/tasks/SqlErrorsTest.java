@@ -9,7 +9,6 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.StoreUnavailableException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SqlErrorsTest {
 
@@ -46,21 +45,8 @@ class SqlErrorsTest {
                 .hasMessageContaining("Nothing was changed");
     }
 
-    /** Uses the messages of the MariaDB and MySQL drivers, which do not send such a statement. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "Packet too big for current server max_allowed_packet value",
-                "Packet for query is too large (70 > 64). You can change this value on the server by setting the"
-                        + " 'max_allowed_packet' variable."
-            })
-    void anOversizedPacketIsAPermanentError(String message) {
-        assertThat(errors.translate(new SQLException(message, "HZ000"), Database.MYSQL))
-                .isExactlyInstanceOf(TaskStoreException.class);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062"})
+    @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062", "08S01, 1153"})
     void rejectedValuesAreAPermanentError(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class)
