@@ -23,9 +23,6 @@ import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -34,7 +31,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 /** Tests a rollout and a rollback of a version that renames all tasks. */
 @Proof
 @Timeout(300)
-@ExtendWith(OutputCaptureExtension.class)
 class RenameTest {
 
     private static final List<Instant> RUNS = new CopyOnWriteArrayList<>();
@@ -85,14 +81,14 @@ class RenameTest {
     private static final String COMMANDS = "management.endpoint.ha.access=unrestricted";
 
     @Test
-    void withZooKeeper(CapturedOutput output) throws Exception {
+    void withZooKeeper() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class, COMMANDS)) {
-            deploy(nodes, output);
+            deploy(nodes);
         }
     }
 
     @Test
-    void withPostgreSql(CapturedOutput output) throws Exception {
+    void withPostgreSql() throws Exception {
         try (DatabaseServer database = DatabaseServer.postgreSql();
                 TestNodes nodes = new TestNodes(
                         Application.class,
@@ -102,11 +98,11 @@ class RenameTest {
                         "spring.datasource.username=" + database.user(),
                         "ha.jdbc.initialize-schema=always",
                         "ha.task-store.type=jdbc")) {
-            deploy(nodes, output);
+            deploy(nodes);
         }
     }
 
-    private static void deploy(TestNodes nodes, CapturedOutput output) throws Exception {
+    private static void deploy(TestNodes nodes) throws Exception {
         RUNS.clear();
         nodes.start("n1", "bean=old");
         nodes.awaitAgreement();
@@ -158,7 +154,6 @@ class RenameTest {
         for (int i = 1; i < runs.size(); i++) {
             assertThat(Duration.between(runs.get(i - 1), runs.get(i))).hasSeconds(1);
         }
-        assertThat(output).doesNotContain("under a new name");
 
         nodes.start("canary", "bean=old", "cron=0 0 0 29 2 *");
         HaSchedules old = nodes.bean("n1", HaSchedules.class);
@@ -175,9 +170,6 @@ class RenameTest {
         awaitRuns();
 
         nodes.start("careless", "bean=other");
-        patiently().untilAsserted(() -> assertThat(output.getAll())
-                .containsOnlyOnce("Task other.count may be task old.count under a new name")
-                .containsOnlyOnce("Task other.send may be task old.send under a new name"));
         patiently().until(() -> old.find("other.count", "").isPresent());
         nodes.stop("careless");
         patiently().until(() -> old.find("other.count", "").isEmpty());

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,22 +12,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.actuate.scheduling.ScheduledTasksEndpoint;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /** Tests Spring's own scheduling in combination with HA tasks. */
 @Timeout(120)
-@ExtendWith(OutputCaptureExtension.class)
 class SpringSchedulingTest {
 
     private static final List<Optional<Instant>> REPORTS = new CopyOnWriteArrayList<>();
@@ -59,9 +53,6 @@ class SpringSchedulingTest {
         public boolean hasScheduledTime() {
             return TaskContext.current().scheduledTime().isPresent();
         }
-
-        @HaTask(name = "count-stock")
-        public void countStock() {}
 
         @HaTask(name = "greet")
         public void greet() {}
@@ -101,24 +92,15 @@ class SpringSchedulingTest {
         ThreadPoolTaskScheduler clockwork() {
             return new ThreadPoolTaskScheduler();
         }
-
-        /** Registers a trigger programmatically, like an application that reads its schedule from a table. */
-        @Bean
-        SchedulingConfigurer timesOfItsOwn(Shop shop) {
-            return schedules -> schedules.addFixedRateTask(shop::countStock, Duration.ofMillis(20));
-        }
     }
 
     private static ConfigurableApplicationContext node;
 
     @BeforeAll
-    static void start(CapturedOutput output) {
+    static void start() {
         node = TestNodes.application(Application.class)
                 .properties("ha.enabled=false", TestNodes.ALL_AUTO_CONFIGURATIONS)
                 .run();
-        // The warning is logged once. If that happened during another test, only that test's capture would have it.
-        await().atMost(TestNodes.TIMEOUT)
-                .until(() -> output.toString().contains("is called by Spring's TaskScheduler"));
     }
 
     @AfterAll
@@ -150,11 +132,5 @@ class SpringSchedulingTest {
                         .tag("outcome", "SUCCESS")
                         .timer())
                 .isNotNull());
-    }
-
-    @Test
-    void passingATaskToSpringsSchedulerLogsThatEachNodeRunsIt(CapturedOutput output) {
-        assertThat(output).contains("Task count-stock is called by Spring's TaskScheduler");
-        assertThat(output).doesNotContain("Task tick is called", "Task greet is called");
     }
 }

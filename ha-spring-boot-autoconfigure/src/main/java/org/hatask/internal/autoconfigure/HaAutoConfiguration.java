@@ -99,10 +99,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
-import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.CustomizableThreadCreator;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -144,15 +142,7 @@ public class HaAutoConfiguration {
                         beans.getBean(DurableTasks.class),
                         beans.getBeanProvider(CallerCheck.class).stream().toList(),
                         beans.getBean(SubmissionCheck.class),
-                        beans.getBean(CallerContext.class),
-                        schedulerThreadPrefixes(beans)));
-    }
-
-    private static List<String> schedulerThreadPrefixes(ConfigurableListableBeanFactory beans) {
-        return beans.getBeansOfType(TaskScheduler.class, false, false).values().stream()
-                .filter(CustomizableThreadCreator.class::isInstance)
-                .map(scheduler -> ((CustomizableThreadCreator) scheduler).getThreadNamePrefix())
-                .toList();
+                        beans.getBean(CallerContext.class)));
     }
 
     /**

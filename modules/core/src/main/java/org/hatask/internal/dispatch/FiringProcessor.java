@@ -71,11 +71,6 @@ public final class FiringProcessor extends ScheduledAnnotationBeanPostProcessor 
         return new Firing((ScheduledMethodRunnable) super.createRunnable(target, method, qualifier), method, component);
     }
 
-    /** Returns whether the current thread is running a {@code @Scheduled} firing. */
-    static boolean isFiring() {
-        return FIRED_METHOD.get() != null;
-    }
-
     static boolean isFiring(TaskDefinition task) {
         return task.scheduled() && task.method().equals(FIRED_METHOD.get());
     }

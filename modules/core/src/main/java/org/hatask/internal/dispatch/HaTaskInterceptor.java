@@ -28,8 +28,6 @@ import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskInvoker;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
@@ -44,15 +42,10 @@ import reactor.util.context.ContextView;
  */
 public final class HaTaskInterceptor implements MethodInterceptor {
 
-    private static final Logger log = LoggerFactory.getLogger(HaTaskInterceptor.class);
-
     private final Map<Method, TaskDefinition> tasks;
     private final Supplier<Engine> engine;
     private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
-
-    /** The tasks for which the warning about direct use of Spring's {@code TaskScheduler} has been logged. */
-    private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
 
     /** The scheduled tasks that were last fired while no node had their labels. */
     private final Set<String> firedWithoutLabels = ConcurrentHashMap.newKeySet();
@@ -70,7 +63,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param checks report state of the caller that the task will not have
      * @param submissionCheck authorizes and validates durable calls
      * @param callerContext finds the user of a subscriber
-     * @param schedulers the thread name prefixes of Spring's schedulers
      */
     public record Engine(
             Dispatcher dispatcher,
@@ -81,8 +73,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             DurableCalls durable,
             List<CallerCheck> checks,
             SubmissionCheck submissionCheck,
-            CallerContext callerContext,
-            List<String> schedulers) {}
+            CallerContext callerContext) {}
 
     public HaTaskInterceptor(Map<Method, TaskDefinition> tasks, Supplier<Engine> engine) {
         this.tasks = Map.copyOf(tasks);
@@ -155,12 +146,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 return defaultResult(task);
             }
             return withCallerAdvice(task, invocation, () -> fire(task, invocation, services));
-        }
-        if (isManuallyScheduled(services) && warnedTasks.add(task.name())) {
-            log.warn(
-                    "Task {} is called by Spring's TaskScheduler, so it runs once for every node that schedules it."
-                            + " Use HaSchedules to run the task once per cluster",
-                    task);
         }
         return withCallerAdvice(task, invocation, () -> call(task, invocation, services));
     }
@@ -256,17 +241,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 check.afterCall(task, returned, result);
             }
         }
-    }
-
-    /** Returns whether the application has passed the call to a Spring scheduler itself, without {@code @Scheduled}. */
-    private static boolean isManuallyScheduled(Engine services) {
-        String thread = Thread.currentThread().getName();
-        for (String scheduler : services.schedulers()) {
-            if (thread.startsWith(scheduler)) {
-                return !FiringProcessor.isFiring() && TaskContext.find().isEmpty();
-            }
-        }
-        return false;
     }
 
     private static TaskRejectedException blockingCallError(TaskDefinition task) {

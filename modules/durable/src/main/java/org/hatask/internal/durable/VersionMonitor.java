@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -13,7 +12,6 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.spi.TaskStore;
-import org.hatask.spi.WaitingTasks;
 
 /**
  * Runs the rounds of {@link DeclaredSchedules}, and finds the task names of other application versions so that the rounds include their
@@ -31,7 +29,6 @@ final class VersionMonitor {
     private final ClusterState cluster;
     private final DeclaredSchedules declaredSchedules;
     private final Supplier<Set<String>> waitingNames;
-    private final RenameCheck renames;
 
     private boolean hasSearched;
     private boolean hasSearchedAsMember;
@@ -51,7 +48,6 @@ final class VersionMonitor {
         this.cluster = cluster;
         this.declaredSchedules = declared;
         this.waitingNames = waitingNames;
-        this.renames = new RenameCheck(store, registry);
     }
 
     void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
@@ -73,9 +69,7 @@ final class VersionMonitor {
     private void runRound() {
         ClusterView view = cluster.view();
         if (!hasSearched || !hasSearchedAsMember && view.isJoined()) {
-            List<WaitingTasks> waiting = store.waiting();
-            renames.check(waiting, view.members());
-            waiting.forEach(variant -> declaredSchedules.track(Set.of(variant.task())));
+            store.waiting().forEach(variant -> declaredSchedules.track(Set.of(variant.task())));
             hasSearched = true;
             hasSearchedAsMember = view.isJoined();
         }

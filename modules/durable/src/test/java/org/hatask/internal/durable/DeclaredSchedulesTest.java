@@ -21,7 +21,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.Delivery;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
 import org.hatask.Misfire;
@@ -29,7 +28,6 @@ import org.hatask.NodeLoss;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
@@ -40,17 +38,13 @@ import org.hatask.spi.StoreUnavailableException;
 import org.hatask.spi.TaskRecord;
 import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Schedules of {@code @Scheduled} while nodes of several versions start and stop. */
-@ExtendWith(OutputCaptureExtension.class)
 class DeclaredSchedulesTest {
 
     /** Each method is the same job in another version. */
@@ -86,12 +80,6 @@ class DeclaredSchedulesTest {
         @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
         @HaTask(name = "a", misfire = Misfire.RUN_ALL, priority = 7)
         public void urgent() {}
-
-        @HaTask(name = "mail.send", delivery = Delivery.DURABLE)
-        public void send(String address) {}
-
-        @HaTask(name = "post.deliver", delivery = Delivery.DURABLE)
-        public void deliver(String address) {}
     }
 
     private static final Instant START = Instant.parse("2026-06-01T12:00:30Z");
@@ -399,42 +387,6 @@ class DeclaredSchedulesTest {
                 .hasMessageContaining("former name 'a', which is also the name of task 'a'");
         assertThatThrownBy(() -> new TaskRegistry(List.of(task("renamed"), task("five"))))
                 .hasMessageContaining("also a former name of task 'b'");
-    }
-
-    @Test
-    void aProbableRenameIsReportedOnce(CapturedOutput output) {
-        SchedulingNode old = start("1", "two", "send");
-        List<Node> members = List.of(member("1").withTasks(NodeTasks.of(old.registry.signatures())));
-        new RenameCheck(store, new TaskRegistry(List.of(task("renamed"), task("send"), task("deliver"))))
-                .check(store.waiting(), members);
-        assertThat(output).doesNotContain("formerNames");
-
-        RenameCheck check =
-                new RenameCheck(store, new TaskRegistry(List.of(task("withoutFormerName"), task("deliver"))));
-        check.check(store.waiting(), List.of());
-        check.check(store.waiting(), members);
-
-        assertThat(output.getAll())
-                .containsOnlyOnce("Task b may be task a under a new name")
-                .containsOnlyOnce("formerNames = \"mail.send\"");
-    }
-
-    @Test
-    void anOldNodeThatRestartsDoesNotReportTheRenameInReverse(CapturedOutput output) {
-        SchedulingNode old = start("1", "two", "send");
-        String signature = task("send").signature();
-        store.submit(List.of(
-                TaskRecord.submitted("d1", "mail.send", signature, "[]", now, "n1", null, Duration.ZERO, null, 1)));
-        now = now.plusSeconds(60);
-        SchedulingNode renamed = start("2", "withoutFormerName", "deliver");
-        Node member = aNode("n2", "i2").at("http://h:1").startedAt(now).build();
-        stop(old);
-        now = now.plusSeconds(60);
-
-        new RenameCheck(store, old.registry)
-                .check(store.waiting(), List.of(member.withTasks(NodeTasks.of(renamed.registry.signatures()))));
-
-        assertThat(output).doesNotContain("formerNames");
     }
 
     /**
