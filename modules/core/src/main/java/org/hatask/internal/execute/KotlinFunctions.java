@@ -1,7 +1,5 @@
 package org.hatask.internal.execute;
 
-import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -11,18 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.hatask.OffRole;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -209,33 +202,7 @@ public final class KotlinFunctions {
         return result != CompletableFuture.class
                 && result != Mono.class
                 && DefaultReturnValue.of(result) == null
-                && isAnnotatedNotNull(method);
-    }
-
-    /** Reads the class file, because the compiler's {@code @NotNull} is not visible to reflection. */
-    private static boolean isAnnotatedNotNull(Method method) {
-        AtomicBoolean found = new AtomicBoolean();
-        String wanted = method.getName() + org.springframework.asm.Type.getMethodDescriptor(method);
-        MethodVisitor annotations = new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public @Nullable AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
-                found.compareAndSet(false, descriptor.equals("Lorg/jetbrains/annotations/NotNull;"));
-                return null;
-            }
-        };
-        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public @Nullable MethodVisitor visitMethod(
-                    int access, String name, String descriptor, String signature, String[] exceptions) {
-                return wanted.equals(name + descriptor) ? annotations : null;
-            }
-        };
-        Class<?> owner = method.getDeclaringClass();
-        try (InputStream bytes = owner.getResourceAsStream(ClassUtils.getClassFileName(owner))) {
-            new ClassReader(bytes).accept(methods, ClassReader.SKIP_CODE);
-            return found.get();
-        } catch (IOException e) {
-            return false; // A native image has no class files.
-        }
+                && KotlinDetector.isKotlinReflectPresent()
+                && !new MethodParameter(method, -1).isOptional();
     }
 }

@@ -1,6 +1,9 @@
 package org.hatask.internal.execute;
 
 import java.io.Serializable;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -19,6 +22,12 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 public final class NestedRetryGuard implements MethodInterceptor, Serializable {
 
     private static final long serialVersionUID = 1L;
+
+    /** The classes are named, because Spring Retry is optional and Spring 6 has no retries. */
+    private static final Set<String> RETRY_INTERCEPTORS = Set.of(
+            "org.springframework.resilience.retry.AbstractRetryInterceptor",
+            "org.springframework.retry.annotation.AnnotationAwareRetryOperationsInterceptor",
+            "org.springframework.retry.interceptor.RetryOperationsInterceptor");
 
     private final String attribute;
 
@@ -40,8 +49,8 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
     /** Recognizes aspects, which include those of Resilience4j, and the interceptors of Spring and Spring Retry. */
     private static boolean mayRetry(Advice advice) {
         return advice instanceof AspectJAroundAdvice
-                || !(advice instanceof NestedRetryGuard)
-                        && advice.getClass().getSimpleName().contains("Retry");
+                || Stream.<Class<?>>iterate(advice.getClass(), Objects::nonNull, Class::getSuperclass)
+                        .anyMatch(type -> RETRY_INTERCEPTORS.contains(type.getName()));
     }
 
     @Override
