@@ -246,6 +246,7 @@
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${test.jvm.options} ${test.jvm.compiler}</argLine>
+            <excludedEnvironmentVariables>KUBERNETES_SERVICE_HOST</excludedEnvironmentVariables>
           </configuration>
           <executions>
             <!-- Each of these classes holds one fuzz test, which needs a process of its own. -->
@@ -275,6 +276,7 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${test.jvm.options} ${test.jvm.compiler}</argLine>
+            <excludedEnvironmentVariables>KUBERNETES_SERVICE_HOST</excludedEnvironmentVariables>
           </configuration>
           <executions>
             <execution>

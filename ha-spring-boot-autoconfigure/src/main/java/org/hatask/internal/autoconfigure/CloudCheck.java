@@ -26,13 +26,13 @@ final class CloudCheck {
     }
 
     /**
-     * Returns whether a test runs on the platform, as in a CI job on Kubernetes. A test that selects the platform through
+     * Returns whether a Spring Boot test runs on the platform, as in a CI job on Kubernetes. A test that selects the platform through
      * its own properties is treated like a deployment.
      */
     private static boolean isBuildMachine(CloudPlatform platform, Environment environment) {
         return !platform.isEnforced(environment)
                 && platform.isDetected(new StandardEnvironment())
-                && TestSupport.isStartedByTest(environment);
+                && TestSupport.isSpringBootTest(environment);
     }
 
     /**

@@ -1,7 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
-import java.util.List;
 import org.hatask.internal.durable.Transaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -22,9 +21,6 @@ final class TestSupport {
      */
     static final String TEST_PROPERTY_SOURCE = "Inlined Test Properties";
 
-    private static final List<String> TEST_FRAMEWORKS =
-            List.of("org.junit.", "org.testng.", "io.cucumber.", "io.kotest.", "org.springframework.test.");
-
     private static final String TEST_TRANSACTION = "org.springframework.test.context.transaction.TestTransaction";
 
     private final @Nullable Method isTestTransactionActive;
@@ -38,14 +34,6 @@ final class TestSupport {
     static boolean isSpringBootTest(Environment environment) {
         return environment instanceof ConfigurableEnvironment configurable
                 && configurable.getPropertySources().contains(TEST_PROPERTY_SOURCE);
-    }
-
-    /** Returns whether a test of any kind is starting the application. Must be called on the startup thread. */
-    static boolean isStartedByTest(Environment environment) {
-        return isSpringBootTest(environment)
-                || StackWalker.getInstance()
-                        .walk(frames -> frames.anyMatch(
-                                frame -> TEST_FRAMEWORKS.stream().anyMatch(frame.getClassName()::startsWith)));
     }
 
     /**

@@ -132,6 +132,7 @@ public final class HaTestCluster {
     NodeProcess startProcess(HaTestNode node, List<String> additional) {
         List<String> properties = new ArrayList<>(List.of(
                 "ha.enabled=true",
+                "ha.coordination.single-machine=true", // The build may run on a cloud platform.
                 "ha.task-store.encrypt=false", // Encryption would need the key of production.
                 "ha.cluster=" + name,
                 "ha.node.id=" + node.id(),

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.test.context.support.TestPropertySourceUtils;
 
 /** The defaults for development stop the start on a cloud platform, where every instance would be a cluster of its own. */
 @EachGeneration
@@ -82,8 +83,10 @@ class CloudPlatformTest {
     }
 
     @Test
-    void aTestOnThePlatformMayUseTheDevelopmentServer() {
+    void aSpringBootTestOnThePlatformMayUseTheDevelopmentServer() {
         node().withSystemProperties("DYNO=ci.1")
+                .withInitializer(context ->
+                        TestPropertySourceUtils.addInlinedPropertiesToEnvironment(context, "ha.enabled=true"))
                 .run(context -> assertThat(context).hasSingleBean(HaCluster.class));
     }
 }
