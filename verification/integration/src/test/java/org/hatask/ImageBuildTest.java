@@ -84,10 +84,11 @@ class ImageBuildTest {
         assertThat(node.log())
                 .contains(
                         "APPLICATION FAILED TO START",
-                        "ha.coordination.type is 'jdbc', but was not set during the build",
-                        "ha.election.crash-takeover is 'false'",
-                        "ha.console.enabled is 'true'",
-                        "management.endpoints.web.exposure.include is 'health,ha'");
+                        "with other values for some of these properties",
+                        "ha.coordination.type",
+                        "ha.election.crash-takeover",
+                        "ha.console.enabled",
+                        "management.endpoints.web.exposure.include");
         assertThat(home).isEmptyDirectory();
     }
 

@@ -2,11 +2,8 @@ package org.hatask.internal.autoconfigure;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.hatask.HaException;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -21,73 +18,48 @@ import org.springframework.core.env.Environment;
  */
 public final class FixedConditions implements BeanFactoryPostProcessor {
 
-    private static final String NOT_SET = "not set";
-    private static final Pattern SECRET = Pattern.compile("key|secret|password|auth");
-
-    private record Result(String source, String condition, boolean matched, Map<String, String> properties) {}
+    private record Result(String source, String condition, boolean matched, Set<String> properties) {}
 
     private final List<Result> results = new ArrayList<>();
 
     /**
      * Adds the result that a condition had during the build.
      *
-     * @param properties the {@linkplain #describe descriptions} of the properties that the condition has read
+     * @param properties the names of the configured properties that the condition has read. Their values may be secret,
+     *     and must not be stored in the jar
      */
-    public void add(String source, String condition, boolean matched, Map<String, String> properties) {
+    public void add(String source, String condition, boolean matched, Set<String> properties) {
         results.add(new Result(source, condition, matched, properties));
     }
 
-    /** Describes the values of the properties that are set. Omits secrets, because the text is stored in the jar. */
-    static Map<String, String> describe(Set<String> names, Environment environment) {
-        Map<String, String> descriptions = new TreeMap<>();
-        for (String name : names) {
-            if (environment.containsProperty(name)) {
-                descriptions.put(
-                        name,
-                        SECRET.matcher(name).find()
-                                ? "set"
-                                : "'" + environment.resolvePlaceholders("${" + name + "}") + "'");
-            }
-        }
-        return descriptions;
+    /** Returns those of the properties that are set. */
+    static List<String> configured(Set<String> names, Environment environment) {
+        return names.stream().filter(environment::containsProperty).toList();
     }
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-        Set<String> differences = new TreeSet<>();
+        Set<String> names = new TreeSet<>();
+        boolean differs = false;
         for (Result built : results) {
             ConditionProbe probe = new ConditionProbe(beans);
             if (probe.matches(built.source(), built.condition()) != built.matched()) {
-                differences.addAll(
-                        differences(built, describe(probe.propertiesRead(), ConditionProbe.environmentOf(beans))));
+                differs = true;
+                names.addAll(built.properties());
+                names.addAll(configured(probe.propertiesRead(), ConditionProbe.environmentOf(beans)));
             }
         }
-        if (!differences.isEmpty()) {
-            throw new FixedPropertyException(differences);
+        if (differs) {
+            throw new FixedPropertyException(names);
         }
-    }
-
-    private static List<String> differences(Result built, Map<String, String> current) {
-        Set<String> names = new TreeSet<>(current.keySet());
-        names.addAll(built.properties().keySet());
-        List<String> differences = new ArrayList<>();
-        for (String name : names) {
-            String before = built.properties().getOrDefault(name, NOT_SET);
-            String now = current.getOrDefault(name, NOT_SET);
-            if (!before.equals(now)) {
-                differences.add(name + " is " + now + ", but was " + before + " during the build");
-            }
-        }
-        // Only the first element of a list is recorded, so a difference in a later element has no name.
-        return differences.isEmpty() ? List.of("one of " + names + " differs from the build") : differences;
     }
 
     private static final class FixedPropertyException extends HaException {
 
-        FixedPropertyException(Set<String> differences) {
+        FixedPropertyException(Set<String> names) {
             super(
-                    "The application was processed ahead of time (AOT) with other properties: "
-                            + String.join("; ", differences)
+                    "The application was processed ahead of time (AOT) with other values for some of these properties: "
+                            + String.join(", ", names)
                             + ". AOT processing has fixed the beans, so the current values would be ignored.",
                     "Build the application with the values that it runs with, for example in application.properties,"
                             + " or start it without spring.aot.enabled.",

@@ -1,6 +1,5 @@
 package org.hatask.internal.autoconfigure;
 
-import java.util.Map;
 import java.util.Set;
 import javax.lang.model.element.Modifier;
 import org.springframework.aot.generate.GeneratedMethod;
@@ -64,13 +63,11 @@ final class FixedConditionsProcessor implements BeanFactoryInitializationAotProc
             return;
         }
         CodeBlock properties =
-                FixedConditions.describe(probe.propertiesRead(), ConditionProbe.environmentOf(beans))
-                        .entrySet()
-                        .stream()
-                        .map(entry -> CodeBlock.of("$T.entry($S, $S)", Map.class, entry.getKey(), entry.getValue()))
+                FixedConditions.configured(probe.propertiesRead(), ConditionProbe.environmentOf(beans)).stream()
+                        .map(name -> CodeBlock.of("$S", name))
                         .collect(CodeBlock.joining(", "));
         code.addStatement(
-                "fixed.add($S, $S, $L, $T.ofEntries($L))", source, condition.getName(), matched, Map.class, properties);
+                "fixed.add($S, $S, $L, $T.of($L))", source, condition.getName(), matched, Set.class, properties);
         hints.resources().registerType(TypeReference.of(source.split("#")[0]));
         hints.reflection().registerType(condition, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
     }
