@@ -83,7 +83,7 @@ final class NodeIdentity {
     static boolean isLoopback(String connectString) {
         return Arrays.stream(connectString.replaceFirst("/.*", "").split(","))
                 .map(server -> server.strip().replaceFirst(":\\d+$", ""))
-                .allMatch(server -> server.equals("localhost") || server.startsWith("127.") || server.equals("[::1]"));
+                .allMatch(server -> HostScope.of(server, Machine.Kind.SERVER) == HostScope.LOOPBACK);
     }
 
     /**
