@@ -6,10 +6,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
@@ -53,7 +51,7 @@ public final class Drains {
         }
 
         private Duration longestHold() {
-            return Durations.min(Duration.ofSeconds(12), electionWait.dividedBy(2));
+            return electionWait.dividedBy(2);
         }
     }
 
@@ -79,7 +77,6 @@ public final class Drains {
     private record Shutdown(DrainPeers peers, long deadline, Set<RunningAttempt> initialAttempts) {}
 
     private final Set<RunningAttempt> runningAttempts;
-    private final Function<String, @Nullable RecentDurations> durations;
     private final LongSupplier nanoTime;
     private final Set<Drain> activeDrains = ConcurrentHashMap.newKeySet();
     private final Map<Partition, HandOver> handOvers = new ConcurrentHashMap<>();
@@ -90,12 +87,8 @@ public final class Drains {
 
     private volatile boolean closed;
 
-    Drains(
-            Set<RunningAttempt> runningAttempts,
-            Function<String, @Nullable RecentDurations> durations,
-            LongSupplier nanoTime) {
+    Drains(Set<RunningAttempt> runningAttempts, LongSupplier nanoTime) {
         this.runningAttempts = runningAttempts;
-        this.durations = durations;
         this.nanoTime = nanoTime;
     }
 
@@ -120,7 +113,6 @@ public final class Drains {
         Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
                 scope,
-                runningAttempt -> false,
                 () -> hasStoredOrInitialAttempts(newShutdown),
                 StopCause.SHUTDOWN,
                 limits.timeout(),
@@ -147,18 +139,19 @@ public final class Drains {
         Duration limit = currentShutdown == null
                 ? limits.timeout()
                 : Duration.ofNanos(currentShutdown.deadline() - nanoTime.getAsLong());
-        return handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits);
+        return handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits.longestHold());
     }
 
     /**
-     * Tries to drain the attempts of a partition without interrupting any, by refusing new calls for at most {@link
-     * DrainLimits#rebalancingHold}. Used for a hand-over that is optional.
+     * Tries to drain the attempts of a partition without interrupting any. The drain serves and holds for at most
+     * {@link DrainLimits#rebalancingHold} each. Used for a hand-over that is optional.
      *
      * @return completes with true if the attempts have finished; after false, the partition admits attempts again
      */
     public CompletableFuture<Boolean> rebalance(Partition partition, long epoch, DrainLimits limits) {
         StopCause neverInterrupt = null;
-        return handOver(partition, epoch, neverInterrupt, limits.rebalancingHold(), limits)
+        Duration hold = limits.rebalancingHold();
+        return handOver(partition, epoch, neverInterrupt, hold.multipliedBy(2), hold)
                 .thenApply(allFinished -> {
                     if (!allFinished) {
                         removeHandOver(partition, epoch);
@@ -168,16 +161,14 @@ public final class Drains {
     }
 
     private CompletableFuture<Boolean> handOver(
-            Partition partition, long epoch, @Nullable StopCause interruptCause, Duration limit, DrainLimits limits) {
+            Partition partition, long epoch, @Nullable StopCause interruptCause, Duration limit, Duration longestHold) {
         Drain drain = create(new Drain.DrainRules(
                 "hand-over of " + partition,
                 runningAttempt -> runningAttempt.isForMasterOf(partition),
-                runningAttempt -> runningAttempt.isDurable()
-                        && isRestartable(runningAttempt.details().task()),
                 () -> isNeededAsLastMaster(partition),
                 interruptCause,
                 limit,
-                limits.longestHold()));
+                longestHold));
         handOvers.put(partition, new HandOver(epoch, drain));
         return activate(drain);
     }
@@ -199,13 +190,8 @@ public final class Drains {
                         : currentShutdown.peers().areStoppingWithTasks());
     }
 
-    /** Returns whether a stored task runs again after an interrupt. */
-    private static boolean isRestartable(TaskDefinition task) {
-        return task.onNodeLoss() == NodeLoss.RERUN;
-    }
-
     private Drain create(Drain.DrainRules rules) {
-        Drain drain = new Drain(rules, runningAttempts, durations, nanoTime.getAsLong());
+        Drain drain = new Drain(rules, runningAttempts, nanoTime.getAsLong());
         // Ends the drain even if the executor's watchdog thread, which advances the drain, has failed.
         Duration atMost = rules.limit().plus(Drain.STOP_WAIT).plusSeconds(1);
         drain.done().completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS);
@@ -249,12 +235,6 @@ public final class Drains {
      */
     public void setAwaitedTasks(Set<String> names) {
         awaitedTasks = names;
-    }
-
-    void recordSuccess(RunningAttempt attempt, long nanos) {
-        if (isActive()) {
-            activeDrains.forEach(drain -> drain.recordSuccess(attempt, Duration.ofNanos(nanos)));
-        }
     }
 
     void advance(long now) {
@@ -318,14 +298,15 @@ public final class Drains {
                     || awaitedTasks.contains(attempt.task().name());
         }
         Drain drain = handOver.drain();
+        if (!isStoredTask) {
+            // Without a successor, a refused call could only fail.
+            return drain.admits(runningAttempt, now) || drain.isOpen() && isNeededAsLastMaster(attempt.partition());
+        }
         Shutdown currentShutdown = shutdown;
         boolean hasSuccessor =
                 currentShutdown == null || currentShutdown.peers().hasSuccessor();
-        if (!isStoredTask) {
-            return drain.admits(runningAttempt, hasSuccessor, now);
-        }
         return isAwaited(attempt.task(), drain)
-                || isRestartable(attempt.task()) && hasSuccessor && drain.isServing(now);
+                || Drain.isRestartable(attempt.task()) && hasSuccessor && drain.isServing();
     }
 
     /**
@@ -342,10 +323,10 @@ public final class Drains {
         }
         return drain != null
                 && !currentShutdown.peers().canExecute(attempt.task())
-                && (isStoredTask ? isAwaited(attempt.task(), drain) : drain.admits(runningAttempt, false, now));
+                && (isStoredTask ? isAwaited(attempt.task(), drain) : drain.admits(runningAttempt, now));
     }
 
     private boolean isAwaited(TaskDefinition task, Drain drain) {
-        return !drain.isClosed() && awaitedTasks.contains(task.name());
+        return drain.isOpen() && awaitedTasks.contains(task.name());
     }
 }

@@ -27,11 +27,6 @@ public final class RecentDurations {
         return addedCount.get();
     }
 
-    /** Returns the duration that was added last, or zero if there is none. */
-    Duration newest() {
-        return Duration.ofNanos(lastNanos.get((int) (addedCount.get() - 1) & (lastNanos.length() - 1)));
-    }
-
     /** Returns a sorted snapshot of the buffer. */
     public SortedDurations sorted() {
         long[] sorted = new long[lastNanos.length()];

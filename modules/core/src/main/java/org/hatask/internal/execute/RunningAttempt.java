@@ -56,7 +56,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
-    private volatile @Nullable Integer argumentsHash;
 
     /**
      * @param journal null if the task is not durable
@@ -85,16 +84,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Nullable
     Object[] readArguments() {
         return arguments.get();
-    }
-
-    /** Caches the hash, because a drain needs the value every few milliseconds. */
-    int argumentsHash() {
-        Integer hash = argumentsHash;
-        if (hash == null) {
-            hash = arguments.hash();
-            argumentsHash = hash;
-        }
-        return hash;
     }
 
     Duration age() {

@@ -151,7 +151,7 @@ public final class TaskExecutor implements AutoCloseable {
         this.remoteAttemptSlots =
                 new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskThreads(settings);
-        this.drains = new Drains(runningAttempts, durations::get, nanoTime);
+        this.drains = new Drains(runningAttempts, nanoTime);
         this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
     }
@@ -422,7 +422,6 @@ public final class TaskExecutor implements AutoCloseable {
             durations
                     .computeIfAbsent(runningAttempt.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
-            drains.recordSuccess(runningAttempt, tookNanos);
         }
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);
@@ -723,18 +722,12 @@ public final class TaskExecutor implements AutoCloseable {
         return drains;
     }
 
-    /**
-     * Returns whether a {@code MASTER} attempt of the partition is at least as old as the limit, or belongs to a task
-     * that usually takes that long.
-     */
+    /** Returns whether a {@code MASTER} attempt of the partition is at least as old as the limit. */
     public boolean runsLongMasterTask(Partition partition, Duration limit) {
         return runningAttempts.stream()
                 .filter(runningAttempt ->
                         runningAttempt.isForMasterOf(partition) && !runningAttempt.ignoresStop(Drain.STOP_WAIT))
-                .anyMatch(runningAttempt -> {
-                    Duration usual = usualDuration(runningAttempt.taskName());
-                    return runningAttempt.age().compareTo(limit) >= 0 || usual != null && usual.compareTo(limit) >= 0;
-                });
+                .anyMatch(runningAttempt -> runningAttempt.age().compareTo(limit) >= 0);
     }
 
     /** Stops the attempts that run under this epoch, because the mastership has ended. */

@@ -2,7 +2,6 @@ package org.hatask.internal.execute;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
@@ -53,23 +52,6 @@ public final class ValueCopier {
             this.original = original;
             this.serialized = serialized;
             this.immutable = serialized == null;
-        }
-
-        /**
-         * Returns a hash of the arguments. Objects of the application count by identity, because their {@code hashCode}
-         * may fail.
-         */
-        @Override
-        public int hash() {
-            if (!immutable) {
-                return Arrays.hashCode(serialized);
-            }
-            int hash = 1;
-            for (Object argument : original) {
-                boolean simple = argument instanceof String || argument instanceof Number;
-                hash = 31 * hash + (simple ? Objects.hashCode(argument) : System.identityHashCode(argument));
-            }
-            return hash;
         }
 
         /** Returns the serialized arguments, for an attempt on another node. */

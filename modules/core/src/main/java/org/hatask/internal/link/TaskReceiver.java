@@ -10,7 +10,6 @@ import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.execute.ArgumentCodec;
-import org.hatask.internal.execute.ArgumentSource;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Nesting;
@@ -107,7 +106,7 @@ public final class TaskReceiver {
                         call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")));
         CompletableFuture<Outcome> running;
         try {
-            running = executor.submit(attempt, new ArgumentSource.Serialized(codec, task, body.arguments()));
+            running = executor.submit(attempt, () -> codec.readArguments(task, body.arguments()));
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
             running = CompletableFuture.failedFuture(e);

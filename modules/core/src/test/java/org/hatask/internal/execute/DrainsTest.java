@@ -42,8 +42,8 @@ class DrainsTest {
         @HaTask(role = Role.MASTER)
         public void slow() {}
 
-        @HaTask(role = Role.MASTER)
-        public void unknown() {}
+        @HaTask(role = Role.MASTER, timeout = "2s")
+        public void urgent() {}
 
         @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE)
         public void stored() {}
@@ -60,7 +60,6 @@ class DrainsTest {
     private final Journal journal = mock(Journal.class);
     private final Map<String, TaskDefinition> tasks = new HashMap<>();
     private final Map<RunningAttempt, Call> running = new ConcurrentHashMap<>();
-    private final Map<String, RecentDurations> durations = new HashMap<>();
     private final List<Stream> streams = new ArrayList<>();
     private final List<Call> held = new ArrayList<>();
     private final Map<String, Long> longestHold = new HashMap<>();
@@ -73,18 +72,28 @@ class DrainsTest {
 
     private boolean ignoresInterrupts;
 
-    /** Otherwise a call has its duration as its argument. */
-    private boolean sameArguments;
+    private final Drains drains = new Drains(running.keySet(), this::nanos);
 
-    private boolean uniqueArguments;
-
-    private final Drains drains = new Drains(running.keySet(), durations::get, this::nanos);
-
-    private record Hashed(int hash) implements ArgumentSource {
+    private static final class StoppingPeers implements Drains.DrainPeers {
 
         @Override
-        public Object[] get() {
-            return new Object[0];
+        public boolean canExecute(TaskDefinition task) {
+            return false;
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            return false;
+        }
+
+        @Override
+        public boolean areStopping() {
+            return true;
+        }
+
+        @Override
+        public boolean areStoppingWithTasks() {
+            return true;
         }
     }
 
@@ -94,11 +103,11 @@ class DrainsTest {
 
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
-        Attempt attempt = new Attempt(
-                definition, "t" + ++calls, 1, Partition.CLUSTER, 7, Long.MAX_VALUE / 2, "n2", "", Trace.NONE, depth);
-        int hash = sameArguments ? 0 : uniqueArguments ? calls : (int) takes;
+        long deadline = nanos() + definition.timeout().toNanos();
+        Attempt attempt =
+                new Attempt(definition, "t" + ++calls, 1, Partition.CLUSTER, 7, deadline, "n2", "", Trace.NONE, depth);
         RunningAttempt entry = new RunningAttempt(
-                attempt, new Hashed(hash), () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
+                attempt, () -> new Object[0], () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
         if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {
             return false;
         }
@@ -117,7 +126,6 @@ class DrainsTest {
                     .forEach(stream -> held.add(new Call(stream.task(), stream.takes(), stream.depth(), now)));
             for (Call call : held) {
                 longestHold.merge(call.task(), now - call.since(), Math::max);
-                longestHold.merge(call.task() + " " + call.takes(), now - call.since(), Math::max);
             }
             held.removeIf(call -> start(call.task(), call.takes(), call.depth()));
             drains.advance(nanos());
@@ -129,10 +137,6 @@ class DrainsTest {
             interrupted.add(call.task());
             running.remove(entry);
         } else if (now - call.since() >= call.takes()) {
-            durations
-                    .computeIfAbsent(entry.taskName(), name -> new RecentDurations(64))
-                    .add(call.takes() * 1_000_000);
-            drains.recordSuccess(entry, call.takes() * 1_000_000);
             running.remove(entry);
             if (loops) {
                 held.add(new Call(call.task(), call.takes(), call.depth(), now));
@@ -181,7 +185,7 @@ class DrainsTest {
         assertThat(interrupted).isEmpty();
         assertThat(running).isEmpty();
         assertThat(longestHold.get(task)).isLessThanOrEqualTo(takes);
-        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(task.equals("quick") ? takes : 100);
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(takes);
     }
 
     static LongStream startsOfTheHandOver() {
@@ -190,7 +194,7 @@ class DrainsTest {
 
     @ParameterizedTest
     @MethodSource("startsOfTheHandOver")
-    void loopsOfLongCallsAreNotInterruptedAndDoNotHoldShortCallsOfTheSameTask(long start) {
+    void loopsOfLongCallsAreNotInterrupted(long start) {
         loops = true;
         LongStream.of(10, 5000, 6000, 7000, 7500, 8000).forEach(takes -> start("slow", takes, 0));
         pass(start);
@@ -198,72 +202,90 @@ class DrainsTest {
         handOver();
 
         assertThat(interrupted).isEmpty();
-        assertThat(longestHold.get("slow 10")).isLessThanOrEqualTo(1000);
+        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(8000);
     }
 
     @Test
-    void aVeryLongCallDoesNotHoldShortCallsOfTheSameTask() {
-        streams.add(new Stream("slow", 10, 0, 300));
+    void besideAVeryLongCallOtherCallsWaitAfterHalfOfTheTime() {
+        streams.add(new Stream("quick", 10, 0, 100));
         start("slow", 18_000, 0);
 
-        handOver();
+        assertThat(handOver()).isEqualTo(18_000);
 
         assertThat(interrupted).isEmpty();
-        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(100);
+        assertThat(longestHold.get("quick")).isBetween(7800L, 8000L);
     }
 
     @Test
-    void aJobThatHasRunForMinutesDoesNotHoldShortCallsOfItsTaskWithOtherArguments() {
-        uniqueArguments = true;
-        streams.add(new Stream("slow", 10, 0, 300));
+    void aCallWaitsAtMostHalfOfItsTimeoutForALongCall() {
+        streams.add(new Stream("urgent", 100, 0, 50));
         start("slow", ENDLESS, 0);
-        pass(120_000);
 
         handOver();
 
         assertThat(interrupted).containsExactly("slow");
-        assertThat(longestHold.get("slow")).isLessThanOrEqualTo(2100);
+        assertThat(longestHold.get("urgent")).isLessThanOrEqualTo(1000 + STEP);
     }
 
     @Test
-    void aCallThatMayNotFinishBeforeTheDeadlineIsLeftToTheSuccessor() {
-        sameArguments = true;
-        start("quick", 8000, 0);
-        pass(8000);
-        start("slow", ENDLESS, 0);
-        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+    void callsWithAShortTimeoutDoNotKeepTheHandOverOpen() {
+        streams.add(new Stream("urgent", 100, 0, 50));
+        pass(1000);
 
-        pass(9500);
-        assertThat(start("unknown", 10, 0)).isFalse();
-        pass(1000);
-        assertThat(start("slow", 10, 0)).isFalse();
-        assertThat(start("quick", 10, 0)).isTrue();
-        pass(1000);
-        assertThat(start("quick", 10, 0)).isFalse();
-        assertThat(start("quick", 10, 1)).isTrue();
+        assertThat(handOver()).isLessThanOrEqualTo(300);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 4})
-    void aHoldServesAQuickTaskWithoutHistoryOrWithSlowFirstCalls(int coldCalls) {
-        sameArguments = true;
-        for (int i = 0; i < coldCalls; i++) {
-            start("quick", 2000, 0);
+    @ValueSource(longs = {1000, ENDLESS})
+    void aLongShutdownTimeoutDoesNotHoldCallsUntilTheyGiveUp(long earlierCallTakes) {
+        streams.add(new Stream("quick", 100, 0, 500));
+        start("slow", earlierCallTakes, 0);
+        CompletableFuture<Boolean> done = drains.handOver(
+                Partition.CLUSTER, 7, new Drains.DrainLimits(Duration.ofMinutes(2), LIMITS.electionWait()));
+        assertThat(start("slow", ENDLESS, 0)).isTrue();
+
+        while (!done.isDone()) {
+            pass(STEP);
         }
-        streams.add(new Stream("slow", 7000, 0, 1000));
-        pass(10_000);
-        if (coldCalls > 1) {
-            start("quick", 10, 0);
-        }
+
+        assertThat(interrupted).containsOnly("slow");
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(15_000 + STEP);
+    }
+
+    @Test
+    void shortNestedCallsFromElsewhereAreNotInterruptedWithALongCall() {
+        streams.add(new Stream("quick", 300, 1, 50));
+        streams.add(new Stream("quick", 300, 2, 50));
+        start("slow", ENDLESS, 0);
+
+        handOver();
+
+        assertThat(interrupted).containsExactly("slow");
+        assertThat(running).isEmpty();
+    }
+
+    @Test
+    void aLongNestedCallThatStartsDuringTheHoldIsInterruptedToo() {
+        start("slow", ENDLESS, 0);
         CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
-        pass(7500);
-        assertThat(start("slow", 7000, 0)).isFalse();
-        streams.add(new Stream("quick", 10, 0, 100));
+        pass(15_000);
+        assertThat(start("slow", ENDLESS, 1)).isTrue();
 
         await(done);
 
-        assertThat(interrupted).isEmpty();
-        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(100);
+        assertThat(interrupted).containsExactly("slow", "slow");
+        assertThat(done).isCompletedWithValue(true);
+    }
+
+    @Test
+    void theLastMasterServesTheOtherStoppingNodesUntilTheDeadline() {
+        drains.shutDown("n1", LIMITS, new StoppingPeers());
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(19_000);
+
+        assertThat(start("quick", 100, 1)).isTrue();
+        assertThat(start("quick", 100, 0)).isTrue();
+        assertThat(await(done)).isEqualTo(1000);
     }
 
     @Test
@@ -277,7 +299,7 @@ class DrainsTest {
         await(done);
 
         assertThat(interrupted).isEmpty();
-        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(3100);
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(9500);
     }
 
     @Test
@@ -288,7 +310,7 @@ class DrainsTest {
         assertThat(handOver()).isBetween(20_000L, 20_100L);
 
         assertThat(interrupted).containsExactly("slow");
-        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(1100);
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(10_000);
     }
 
     @Test
@@ -297,7 +319,7 @@ class DrainsTest {
         streams.add(new Stream("quick", 100, 0, 50));
         start("stored", ENDLESS, 0);
 
-        assertThat(handOver()).isBetween(7000L, 7200L);
+        assertThat(handOver()).isBetween(12_000L, 12_200L);
 
         assertThat(interrupted).containsExactly("stored");
         assertThat(longestHold.get("stored")).isLessThanOrEqualTo(2100);
@@ -324,7 +346,7 @@ class DrainsTest {
         assertThat(handOver()).isBetween(15_000L, 15_200L);
 
         assertThat(running).isEmpty();
-        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(200);
+        assertThat(longestHold.get("quick")).isLessThanOrEqualTo(5000);
     }
 
     @Test
@@ -346,9 +368,22 @@ class DrainsTest {
     }
 
     @Test
-    void rebalancingAdmitsNestedCallsAndGivesUpWithoutAnInterrupt() {
+    void rebalancingHoldsNoCallBesideAnEarlierLongCall() {
+        streams.add(new Stream("quick", 100, 0, 50));
         start("slow", ENDLESS, 0);
         CompletableFuture<Boolean> done = drains.rebalance(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(await(done)).isEqualTo(3000);
+        assertThat(done).isCompletedWithValue(false);
+        assertThat(longestHold.get("quick")).isZero();
+    }
+
+    @Test
+    void rebalancingAdmitsNestedCallsAndGivesUpWithoutAnInterrupt() {
+        start("quick", 100, 0);
+        CompletableFuture<Boolean> done = drains.rebalance(Partition.CLUSTER, 7, LIMITS);
+        start("slow", ENDLESS, 0);
+        pass(100);
 
         assertThat(start("slow", 100, 0)).isFalse();
         assertThat(start("slow", 100, 1)).isTrue();
