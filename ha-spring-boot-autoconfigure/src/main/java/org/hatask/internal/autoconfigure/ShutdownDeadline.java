@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.MergedBeanDefinitionPostProcessor;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -44,7 +46,7 @@ import org.springframework.core.env.Environment;
  * </ul>
  *
  * <p>If the application sets {@value #PROPERTY}, that time replaces the 20s, and each of Spring's phases keeps its full
- * timeout.
+ * timeout. The phases also keep their timeout if the application declares its own lifecycle processor.
  */
 final class ShutdownDeadline
         implements ApplicationListener<ContextClosedEvent>,
@@ -81,6 +83,9 @@ final class ShutdownDeadline
     /** The end of the drain as a {@link System#nanoTime} value; null until the context starts to close. */
     private volatile @Nullable Long drainEnd;
 
+    /** Whether the lifecycle processor comes from Spring Boot, and not from the application. */
+    private volatile boolean hasBootProcessor;
+
     ShutdownDeadline(ApplicationContext context) {
         this.context = context;
     }
@@ -99,7 +104,8 @@ final class ShutdownDeadline
         context.getBeanProvider(TaskManager.class).ifAvailable(TaskManager::stop);
         Environment environment = context.getEnvironment();
         drainEnd = System.nanoTime() + drainTimeout(environment).toNanos();
-        if (!Binder.get(environment).bind(PROPERTY, Duration.class).isBound()) {
+        if (hasBootProcessor
+                && !Binder.get(environment).bind(PROPERTY, Duration.class).isBound()) {
             List<AutoCloseable> partsWithPendingCalls = List.of(
                     context.getBean(Dispatcher.class),
                     context.getBean(TaskExecutor.class),
@@ -147,12 +153,19 @@ final class ShutdownDeadline
     }
 
     /**
-     * Takes over the call of {@code close()} from Spring, which would wait without a limit. Only the beans of HA Task,
-     * whose names start with "ha", are affected.
+     * Takes over the call of {@code close()} from Spring, which would wait without a limit. Only the beans that this
+     * package declares are affected. Also records who declares the lifecycle processor.
      */
     @Override
     public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {
-        if (name.startsWith("ha") && isSlowToClose(type)) {
+        Method beanMethod = definition.getResolvedFactoryMethod();
+        if (beanMethod == null) {
+            return;
+        }
+        Class<?> configuration = beanMethod.getDeclaringClass();
+        if (configuration == LifecycleAutoConfiguration.class) {
+            hasBootProcessor = true;
+        } else if (configuration.getPackageName().equals(getClass().getPackageName()) && isSlowToClose(type)) {
             managedBeanNames.add(name);
             definition.registerExternallyManagedDestroyMethod("close");
         }
