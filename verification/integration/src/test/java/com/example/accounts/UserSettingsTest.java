@@ -58,6 +58,14 @@ class UserSettingsTest {
         public void run() {}
     }
 
+    static class OpenToSomeArguments {
+        @HaTask
+        @PreAuthorize("#title == 'school principal' or hasRole('ADMIN')")
+        public String run(String title) {
+            return "done";
+        }
+    }
+
     static class OwnHolder implements SecurityContextHolderStrategy {
 
         private final ThreadLocal<SecurityContext> context = ThreadLocal.withInitial(SecurityContextImpl::new);
@@ -128,6 +136,14 @@ class UserSettingsTest {
                 .hasMessageContaining("has @PreAuthorize, but ha.security.propagate-user is false");
         assertThatThrownBy(() -> start("ha.security.propagate-user=true", Secured.class, Nightly.class))
                 .hasMessageContaining("has @Scheduled and @PreAuthorize");
+    }
+
+    @Test
+    void aRuleThatReadsTheUserOnlyForSomeCallsIsAccepted() {
+        try (var context = start(OFF, Secured.class, OpenToSomeArguments.class)) {
+            assertThat(context.getBean(OpenToSomeArguments.class).run("school principal"))
+                    .isEqualTo("done");
+        }
     }
 
     @Test

@@ -5,7 +5,7 @@ import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Pattern;
+import java.util.Set;
 import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +16,14 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.expression.ParseException;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.CompoundExpression;
+import org.springframework.expression.spel.ast.MethodReference;
+import org.springframework.expression.spel.ast.Operator;
+import org.springframework.expression.spel.ast.OperatorNot;
+import org.springframework.expression.spel.ast.PropertyOrFieldReference;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
 /** Finds the Spring Security rules of a task. Uses only class names, because Spring Security is optional. */
@@ -26,9 +34,21 @@ public final class MethodSecurity {
     private static final List<String> EXPRESSION_RULES =
             List.of(PACKAGE + "access.prepost.PreAuthorize", PACKAGE + "access.prepost.PostAuthorize");
 
-    /** Matches an expression that reads the user. Other expressions, such as {@code permitAll()}, work without one. */
-    private static final Pattern READS_USER = Pattern.compile("(?<![.#@'\\w])(authentication|principal|hasPermission"
-            + "|has(Any|All)?(Role|Authorit)\\w*|is(Anonymous|RememberMe|(Fully)?Authenticated))\\b");
+    /** The methods and properties of Spring Security's expressions that throw if there is no user. */
+    private static final Set<String> USER_OPERATIONS = Set.of(
+            "authentication",
+            "principal",
+            "hasPermission",
+            "hasRole",
+            "hasAnyRole",
+            "hasAllRoles",
+            "hasAuthority",
+            "hasAnyAuthority",
+            "hasAllAuthorities",
+            "isAnonymous",
+            "isRememberMe",
+            "isAuthenticated",
+            "isFullyAuthenticated");
 
     private MethodSecurity() {}
 
@@ -74,7 +94,7 @@ public final class MethodSecurity {
     private static @Nullable String findRuleThatNeedsUser(Method method, Class<?> type) {
         for (String name : EXPRESSION_RULES) {
             MergedAnnotation<?> rule = find(name, method, type);
-            if (rule.isPresent() && READS_USER.matcher(rule.getString("value")).find()) {
+            if (rule.isPresent() && alwaysReadsUser(rule.getString("value"))) {
                 return name;
             }
         }
@@ -86,6 +106,26 @@ public final class MethodSecurity {
                         && !annotations(method).isPresent("jakarta.annotation.security.PermitAll")
                 ? ROLES_ALLOWED
                 : null;
+    }
+
+    /** Returns whether the first operand, which is evaluated in every case, reads the user. */
+    private static boolean alwaysReadsUser(String expression) {
+        try {
+            return !expression.isBlank()
+                    && alwaysReadsUser(
+                            new SpelExpressionParser().parseRaw(expression).getAST());
+        } catch (ParseException e) {
+            // The text may be a template that Spring Security completes.
+            return false;
+        }
+    }
+
+    private static boolean alwaysReadsUser(SpelNode node) {
+        if (node instanceof Operator || node instanceof OperatorNot || node instanceof CompoundExpression) {
+            return alwaysReadsUser(node.getChild(0));
+        }
+        return node instanceof MethodReference method && USER_OPERATIONS.contains(method.getName())
+                || node instanceof PropertyOrFieldReference property && USER_OPERATIONS.contains(property.getName());
     }
 
     private static MergedAnnotation<?> find(String name, Method method, Class<?> type) {
