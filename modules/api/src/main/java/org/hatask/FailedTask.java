@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason why the task failed
  * @param message a description of the failure in one line
  * @param exception the exception of the method. Null unless the reason is {@link Reason#THREW}, and under the conditions given for the
- *     arguments
+ *     arguments. The fields that a library's exception class declares are not stored, and are null or zero
  * @param attempts the number of attempts that the task or the run has started. Always 1 for a run whose schedule is not stored
  * @param node the id of the node of the last attempt; null if there was none, or if a run whose schedule is not stored does not report it
  * @param scheduledTime the planned time of a scheduled run; null for any other task

@@ -34,9 +34,9 @@ import java.lang.annotation.Target;
  * {@code Mono}. The method does not share the caller's transaction or thread. Several calls may run at the same time. Each
  * subscription to a {@code Mono} is a separate call. A callback on the result may block, and then occupies one thread.
  *
- * <p><b>User.</b> With Spring Security, the method runs with a copy of the caller's {@code Authentication}, in which credentials are
- * null or {@code [PROTECTED]}. Credentials are values with names such as {@code password}, {@code secret}, {@code salt}, {@code apiKey}
- * or {@code sessionId}, and text that looks like an encoded password or a JWT. Mark any other secret field {@code transient}. A durable
+ * <p><b>User.</b> With Spring Security, a direct call runs with a copy of the caller's {@code Authentication}, on which
+ * {@code eraseCredentials()} was called. A durable task keeps only the name and the authorities, from which a
+ * {@link org.hatask.spi.TaskUserResolver} can rebuild the principal. Its parameters and result must not declare a user or a token. A durable
  * task is authorized and validated at its submission and again at its start, but {@code @PostAuthorize}, {@code @PostFilter} and
  * constraints on the result apply only to the execution. A scheduled run has no user.
  *

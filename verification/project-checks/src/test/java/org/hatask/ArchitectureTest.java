@@ -127,10 +127,13 @@ class ArchitectureTest {
             .onlyDependOnClassesThat(resideInAnyPackage(
                     "java..", "org.hatask", "org.jspecify..", "org.springframework.core.annotation.."));
 
+    /** Only an application with Spring Security loads {@code TaskUserResolver}. */
     @ArchTest
     static final ArchRule theSpiUsesOnlyTheJdkAndTheApi = classes()
             .that()
             .resideInAPackage("org.hatask.spi")
+            .and()
+            .doNotHaveSimpleName("TaskUserResolver")
             .should()
             .onlyDependOnClassesThat(
                     resideInAnyPackage("java..", "javax.sql", "org.hatask", "org.hatask.spi", "org.jspecify.."));

@@ -10,6 +10,7 @@ import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.security.AuthenticationCodec;
 import org.hatask.internal.security.UserContext;
 import org.hatask.internal.tracing.PropagatedContext;
+import org.hatask.spi.TaskUserResolver;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -80,6 +81,7 @@ class HaContextConfiguration {
                     SingletonSupplier.of(
                             () -> Optional.ofNullable(beans.getBeanProvider(SecurityContextHolderStrategy.class)
                                     .getIfUnique())),
+                    beans.getBeanProvider(TaskUserResolver.class),
                     enabled);
         }
     }

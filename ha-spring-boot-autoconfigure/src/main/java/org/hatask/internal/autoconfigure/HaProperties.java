@@ -741,7 +741,7 @@ public record HaProperties(
      *     encryption
      * @param acceptedKeys additional keys with which other nodes may authenticate during a key rotation: the next key
      *     before the switch, and the previous key until no node uses that key. By default, there are none
-     * @param propagateUser whether a task runs as the Spring Security user of its caller. Credentials are never passed
+     * @param propagateUser whether a task runs as the Spring Security user of its caller
      */
     public record SecurityProperties(
             @Nullable String key,

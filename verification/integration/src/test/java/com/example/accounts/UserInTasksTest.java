@@ -18,12 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.hatask.Delivery;
 import org.hatask.EngineAlone;
+import org.hatask.FailedTask;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
@@ -32,6 +35,7 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.Timing;
+import org.hatask.spi.TaskUserResolver;
 import org.hatask.support.EachGeneration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -42,12 +46,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -57,12 +58,16 @@ import org.springframework.security.access.prepost.PostAuthorize;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.security.access.prepost.PreFilter;
 import org.springframework.security.authentication.AuthenticationCredentialsNotFoundException;
+import org.springframework.security.authentication.AuthenticationServiceException;
+import org.springframework.security.authentication.LockedException;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.authorization.AuthorizationDeniedException;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
+import org.springframework.security.core.AuthenticatedPrincipal;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.userdetails.UsernameNotFoundException;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
 import reactor.core.publisher.Mono;
@@ -73,14 +78,18 @@ import reactor.core.publisher.Mono;
 @Timeout(120)
 class UserInTasksTest {
 
-    record Member(String login, String passwordHash) {}
+    record Member(String login) implements AuthenticatedPrincipal {
+
+        @Override
+        public String getName() {
+            return login;
+        }
+    }
 
     @Entity
     static class Account {
         @Id
         long id = 7;
-
-        String password = "hush";
 
         @ElementCollection
         List<String> orders;
@@ -91,6 +100,7 @@ class UserInTasksTest {
     @interface AdminOnly {}
 
     private static final Queue<String> SEEN = new ConcurrentLinkedQueue<>();
+    private static final BlockingQueue<String> HANDLED = new LinkedBlockingQueue<>();
     private static HaTestCluster cluster;
 
     static String user() {
@@ -144,7 +154,7 @@ class UserInTasksTest {
         public String entity() {
             Account account = (Account)
                     SecurityContextHolder.getContext().getAuthentication().getPrincipal();
-            return account.id + " " + account.password + " " + Hibernate.isInitialized(account.orders);
+            return account.id + " " + Hibernate.isInitialized(account.orders);
         }
 
         @HaTask(role = Role.MASTER)
@@ -182,6 +192,17 @@ class UserInTasksTest {
             return CompletableFuture.completedFuture("done");
         }
 
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3), onFailure = "giveUp")
+        public CompletableFuture<String> retried() {
+            return CompletableFuture.completedFuture(
+                    user() + " " + TaskContext.current().attempt());
+        }
+
+        @HaTask(name = "giveUp", delivery = Delivery.DURABLE)
+        public void giveUp(FailedTask failed) {
+            HANDLED.add(user() + " " + failed.attempts());
+        }
+
         @HaTask(name = "periodic", delivery = Delivery.DURABLE)
         public void periodic() {
             SEEN.add(user());
@@ -203,6 +224,21 @@ class UserInTasksTest {
     static class Application {
 
         @Bean
+        TaskUserResolver taskUsers() {
+            return (name, authorities) -> {
+                if (name.equals("unlucky") && TaskContext.current().attempt() == 1) {
+                    throw new AuthenticationServiceException("The directory does not respond");
+                }
+                return switch (name) {
+                    case "revoked" -> null;
+                    case "deleted" -> throw new UsernameNotFoundException(name);
+                    case "locked" -> throw new LockedException(name);
+                    default -> UsernamePasswordAuthenticationToken.authenticated(new Member(name), null, authorities);
+                };
+            };
+        }
+
+        @Bean
         static MethodValidationPostProcessor validation() {
             return new MethodValidationPostProcessor();
         }
@@ -221,7 +257,7 @@ class UserInTasksTest {
     private static void logIn(String login, String... authorities) {
         SecurityContextHolder.getContext()
                 .setAuthentication(UsernamePasswordAuthenticationToken.authenticated(
-                        new Member(login, "hush"), "hush", AuthorityUtils.createAuthorityList(authorities)));
+                        new Member(login), "hush", AuthorityUtils.createAuthorityList(authorities)));
     }
 
     private static Office office(String node) {
@@ -248,8 +284,7 @@ class UserInTasksTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void anEntityArrivesWithoutItsPasswordAndWithUnloadedRelations(CapturedOutput output) {
+    void anEntityArrivesWithUnloadedRelations() {
         PersistentBag<String> unloaded = new PersistentBag<>();
         unloaded.setSnapshot(7L, "Account.orders", null);
         Account account = new Account();
@@ -257,8 +292,7 @@ class UserInTasksTest {
         SecurityContextHolder.getContext()
                 .setAuthentication(UsernamePasswordAuthenticationToken.authenticated(account, null, List.of()));
 
-        assertThat(office("n1").entity()).isEqualTo("7 null false");
-        assertThat(output).contains("saving that entity would erase the credential");
+        assertThat(office("n1").entity()).isEqualTo("7 false");
     }
 
     @Test
@@ -325,6 +359,24 @@ class UserInTasksTest {
         CompletableFuture<String> denied = office("n1").afterwards();
         assertThatThrownBy(denied::join).hasCauseInstanceOf(AuthorizationDeniedException.class);
         assertThat(cluster.runsOf("afterwards")).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"revoked", "deleted", "locked"})
+    void theTaskOfARejectedUserFailsAtOnceAndItsHandlerRunsWithoutAUser(String login) throws InterruptedException {
+        logIn(login);
+
+        assertThatThrownBy(office("n1").retried()::join)
+                .hasCauseInstanceOf(AccessDeniedException.class)
+                .hasMessageContaining("rejected its user '" + login + "'");
+        assertThat(HANDLED.take()).isEqualTo("nobody 1");
+    }
+
+    @Test
+    void aFailureOfTheResolverIsRetried() {
+        logIn("unlucky");
+
+        assertThat(office("n1").retried().join()).isEqualTo("unlucky 2");
     }
 
     @Test

@@ -25,7 +25,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.hatask.internal.codec.ApplicationBeans;
-import org.hatask.internal.codec.Redactor;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.ValueCodecException;
 import org.hibernate.Hibernate;
@@ -238,36 +237,6 @@ public class Sales implements AutoCloseable {
             assertThat(sale.coupons).containsExactly("coupon");
             assertThat(sale.labels).containsEntry("colour", "red");
         });
-    }
-
-    public void mergingARedactedCopyFailsInsteadOfErasingTheAttribute() throws ValueCodecException {
-        insertSale();
-        Customer stored = database.fromSession(session -> session.find(Customer.class, saleId));
-        Redactor withoutName = new Redactor() {
-            @Override
-            public Object redact(Part part) {
-                return part.name().equals("name") ? null : part.value();
-            }
-
-            @Override
-            public Object substitute(Part part, String reason) {
-                return null;
-            }
-        };
-        StateFormat.Values customers = values(Customer.class);
-        Customer redacted = (Customer) customers.read(customers.writeRedacted(withoutName, stored), null)[0];
-        Sale cascading = database.fromSession(session -> session.find(Sale.class, saleId));
-        cascading.buyer = redacted;
-
-        for (Object entity : List.of(redacted, copy(Customer.class, redacted), cascading)) {
-            assertThatThrownBy(() -> database.inTransaction(session -> session.merge(entity)))
-                    .hasMessageContaining("would erase name");
-        }
-        withManagedSale(sale -> assertThat(sale.buyer.getName()).isEqualTo("Ann"));
-
-        redacted.name = "Bea";
-        database.inTransaction(session -> session.merge(redacted));
-        withManagedSale(sale -> assertThat(sale.buyer.getName()).isEqualTo("Bea"));
     }
 
     public void loadedRelationsArriveWithTheirContent() {

@@ -50,7 +50,6 @@ class UnloadedRelationsTest {
                         "anUnloadedRelationHasItsIdAndThrowsOnlyWhenUsed",
                         "copyingAManagedEntityRunsNoQuery",
                         "mergingACopyKeepsEverythingThatWasNotLoaded",
-                        "mergingARedactedCopyFailsInsteadOfErasingTheAttribute",
                         "loadedRelationsArriveWithTheirContent",
                         "anElementAddedToAnUnloadedCollectionIsNotLost",
                         "aLazyObjectThatIsItselfTheArgumentIsLoadedIfItsSessionIsOpen",

@@ -125,6 +125,14 @@ final class AllowedClasses {
         return category(type) == ClassCategory.FOREIGN_EXCEPTION;
     }
 
+    /** Returns whether the class belongs to neither the JDK, the application nor HA Task. */
+    boolean belongsToLibrary(Class<?> type) {
+        ClassCategory category = category(type);
+        return category != ClassCategory.JDK
+                && category != ClassCategory.APPLICATION
+                && !type.getName().startsWith("org.hatask.");
+    }
+
     /** Throws unless a value at this position may have this class. */
     void require(ValuePosition position, Class<?> type, boolean restricted) throws ValueCodecException {
         Class<?> declared = innermostElementType(position.declared().raw());

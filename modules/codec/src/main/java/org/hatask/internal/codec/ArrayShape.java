@@ -45,8 +45,7 @@ final class ArrayShape extends Shape {
         out.json().writeEndArray();
     }
 
-    private void writeElements(StateWriter out, Object array) throws IOException {
-        Object value = array instanceof Object[] items ? out.filter(items, elementPosition) : array;
+    private void writeElements(StateWriter out, Object value) throws IOException {
         int length = Array.getLength(value);
         for (int i = 0; i < length; i++) {
             try {

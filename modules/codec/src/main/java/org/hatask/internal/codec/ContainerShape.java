@@ -81,11 +81,7 @@ final class ContainerShape extends Shape {
         }
         int index = 0;
         try {
-            if (out.redacts()) {
-                for (Object each : out.filter(JdkContainers.items(value), positions)) {
-                    out.writeValue(positions[index++ % positions.length], each);
-                }
-            } else if (value instanceof Map<?, ?> map) {
+            if (value instanceof Map<?, ?> map) {
                 for (Map.Entry<?, ?> entry : map.entrySet()) {
                     out.writeValue(positions[0], entry.getKey());
                     out.writeValue(positions[1], entry.getValue());

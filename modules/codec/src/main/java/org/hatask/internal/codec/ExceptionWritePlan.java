@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 
 /**
  * Records which fields of exceptions are omitted, and how their messages are written. An exception should reach the
@@ -29,16 +31,31 @@ final class ExceptionWritePlan {
          * #OWN} and {@link #COMPUTED} have failed to reproduce the message.
          */
         DIFFERENT,
-        /** The copy's <code>getMessage</code> would throw, so only class name, message and cause are written. */
+        /**
+         * The copy's <code>getMessage</code> would throw or needs a withheld field, so only class name, message, cause
+         * and stack trace are written.
+         */
         TEXT_ONLY
     }
 
+    private final Predicate<Class<?>> withholdsFieldsOf;
     private final Set<StateField> omittedFields = new HashSet<>();
     private final Map<Throwable, MessageMode> messageModes = new IdentityHashMap<>(0);
     private boolean omitsWholeFields;
 
+    /** @param withholdsFieldsOf selects the exception classes whose own fields are never written, except for causes */
+    ExceptionWritePlan(Predicate<Class<?>> withholdsFieldsOf) {
+        this.withholdsFieldsOf = withholdsFieldsOf;
+    }
+
     boolean omits(StateField field) {
-        return omittedFields.contains(field);
+        return omittedFields.contains(field) || withholds(field);
+    }
+
+    private boolean withholds(StateField field) {
+        return Throwable.class.isAssignableFrom(field.declaringClass())
+                && !Throwable.class.isAssignableFrom(field.position().declared().raw())
+                && withholdsFieldsOf.test(field.declaringClass());
     }
 
     boolean omitsAny() {
@@ -87,12 +104,19 @@ final class ExceptionWritePlan {
         return changed;
     }
 
-    private static MessageMode nextMode(MessageMode before, Throwable original, Throwable copy) {
+    private MessageMode nextMode(MessageMode before, Throwable original, Throwable copy) {
         try {
+            // Futures and loggers print the copy, which must not throw because of a missing field.
+            String unused = copy.toString();
             if (Objects.equals(copy.getMessage(), messageOrNull(original))) {
                 return before;
             }
-            return before == MessageMode.OWN ? MessageMode.COMPUTED : MessageMode.DIFFERENT;
+            if (before == MessageMode.OWN) {
+                return MessageMode.COMPUTED;
+            }
+            Class<?> messageSource =
+                    ClassUtils.getMethod(original.getClass(), "getMessage").getDeclaringClass();
+            return withholdsFieldsOf.test(messageSource) ? MessageMode.TEXT_ONLY : MessageMode.DIFFERENT;
         } catch (RuntimeException e) {
             return before == MessageMode.OWN ? MessageMode.COMPUTED : MessageMode.TEXT_ONLY;
         }

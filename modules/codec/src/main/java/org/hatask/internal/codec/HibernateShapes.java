@@ -1,6 +1,5 @@
 package org.hatask.internal.codec;
 
-import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +44,6 @@ final class HibernateShapes {
         return PersistentAttributeInterceptable.class.isAssignableFrom(fields.type())
                 ? new EnhancedEntityShape(fields, entityReference(position), shapes, this)
                 : fields;
-    }
-
-    @Nullable
-    OmittedAttributes omittedAttributes(Class<?> type) {
-        return type.isAnnotationPresent(Entity.class) ? new OmittedAttributes(type, shapes, this) : null;
     }
 
     HibernateProxyShape entityReference(ValuePosition position) {

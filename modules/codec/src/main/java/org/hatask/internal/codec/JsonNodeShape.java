@@ -89,8 +89,8 @@ final class JsonNodeShape extends Shape {
             }
             return copy;
         }
-        // The JsonNode is inside an exception, and exceptions are written without beans.
-        if (out.isInError()) {
+        // The JsonNode is inside an exception or a user, which are written without beans.
+        if (out.mayOmitFields()) {
             // Jackson would call the object's getters, which may lead to a bean.
             throw new ValueCodecException("is a JsonNode that wraps an object");
         }

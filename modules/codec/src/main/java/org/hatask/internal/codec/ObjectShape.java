@@ -38,8 +38,6 @@ final class ObjectShape extends Shape {
     private final @Nullable ContainerShape inheritedContainer;
     /** Serializes the source if the class is an event; otherwise null. */
     private final @Nullable EventSource eventSource;
-    /** Serializes the names of redacted fields if the class is a JPA entity; otherwise null. */
-    private final @Nullable OmittedAttributes omitted;
 
     ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
@@ -47,7 +45,6 @@ final class ObjectShape extends Shape {
         DeclaredType ancestor = nearestJdkSuperclass(type);
         boolean isEvent = ancestor.raw() == EventObject.class;
         this.eventSource = isEvent ? new EventSource(type.raw(), shapes) : null;
-        this.omitted = shapes.omittedAttributes(type.raw());
         this.inheritedContainer =
                 isEvent || STATELESS_SUPERCLASSES.contains(ancestor.raw()) ? null : containerShapeOf(ancestor, shapes);
         this.constructor = new SerializationConstructor(type.raw(), isEvent ? Object.class : ancestor.raw(), List.of());
@@ -103,9 +100,6 @@ final class ObjectShape extends Shape {
         if (eventSource != null) {
             eventSource.write(out, (EventObject) value);
         }
-        if (omitted != null) {
-            omitted.write(out, fields, value);
-        }
         StateField.writeAll(out, fields, value);
     }
 
@@ -121,11 +115,6 @@ final class ObjectShape extends Shape {
         if (eventSource != null && EventSource.MEMBER.equals(in.json().currentName())) {
             in.json().nextToken();
             eventSource.read(in, object);
-            in.json().nextToken();
-        }
-        if (omitted != null && OmittedAttributes.MEMBER.equals(in.json().currentName())) {
-            in.json().nextToken();
-            omitted.read(in, object);
             in.json().nextToken();
         }
         StateField.readAll(in, fields, (index, value) -> fields.get(index).set(object, value));

@@ -48,12 +48,6 @@ final class Shapes {
         return name.equals(UNLOADED_ENTITY) ? hibernate.entityReference(position) : hibernate.collection(position);
     }
 
-    /** Returns null unless the class is a JPA entity and this node has Hibernate. */
-    @Nullable
-    OmittedAttributes omittedAttributes(Class<?> type) {
-        return hibernate == null ? null : hibernate.omittedAttributes(type);
-    }
-
     ValuePosition position(Type type) {
         return position(DeclaredType.of(type));
     }

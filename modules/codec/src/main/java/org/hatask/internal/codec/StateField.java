@@ -83,6 +83,10 @@ final class StateField {
         return name.getValue();
     }
 
+    Class<?> declaringClass() {
+        return field.getDeclaringClass();
+    }
+
     ValuePosition position() {
         return position;
     }
@@ -105,24 +109,18 @@ final class StateField {
         }
     }
 
-    /** Returns whether the field has a value that the writer's {@link Redactor} omits. */
-    boolean isRedacted(StateWriter out, Object owner) throws ValueCodecException {
-        Object value = get(owner);
-        return value != null && out.filter(position, field, value) == null;
-    }
-
     /** Writes the field as a JSON member, unless its value is null. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
-            Object value = out.filter(position, field, get(owner));
+            Object value = get(owner);
             if (value != null) {
                 out.json().writeFieldName(name);
                 out.writeField(field.getDeclaringClass(), position, value);
             }
         } catch (ValueCodecException | RuntimeException e) {
             ValueCodecException problem = e instanceof ValueCodecException known ? known : AccessFailures.translate(e);
-            // Inside an exception, the next attempt to write can omit this field; see ExceptionWritePlan.
-            if (out.isInError()) {
+            // The next attempt to write can omit this field; see ExceptionWritePlan.
+            if (out.mayOmitFields()) {
                 problem.recordOmittableField(this, owner instanceof Throwable);
             }
             throw problem.prependPath(name());

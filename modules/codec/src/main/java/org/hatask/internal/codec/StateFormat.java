@@ -21,7 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +90,11 @@ public final class StateFormat {
         return problem == null ? null : problem.getMessage();
     }
 
+    /** Returns the classes outside the JDK that a type declares at any depth, in fields, elements and type arguments. */
+    public Set<Class<?>> declaredClasses(Type type) {
+        return DeclaredTypeScanner.classes(shapes, List.of(type));
+    }
+
     /**
      * Returns whether the caller and the task method can share the value without a copy. The value must be deeply
      * immutable and certain to be serializable.
@@ -149,6 +156,7 @@ public final class StateFormat {
         private final String[] names;
         private final ValuePosition[] positions;
         private final AllowedClasses allowed;
+        private final boolean isForStore;
 
         private Values(
                 Map<String, Type> types, ClassLoader loader, Collection<String> roots, Collection<Type> signature) {
@@ -157,6 +165,22 @@ public final class StateFormat {
             List<Type> declared = new ArrayList<>(signature);
             declared.addAll(types.values());
             this.allowed = new AllowedClasses(shapes, loader, roots, DeclaredTypeScanner.classes(shapes, declared));
+            this.isForStore = false;
+        }
+
+        private Values(Values original, boolean isForStore) {
+            this.names = original.names;
+            this.positions = original.positions;
+            this.allowed = original.allowed;
+            this.isForStore = isForStore;
+        }
+
+        /**
+         * Returns a serializer that omits the fields that a library's exception class declares. The application does not
+         * control these fields, which may hold secrets such as the headers of a response.
+         */
+        public Values forStore() {
+            return new Values(this, true);
         }
 
         /**
@@ -167,14 +191,34 @@ public final class StateFormat {
          *     as too expensive
          */
         public byte[] write(@Nullable Object... values) throws ValueCodecException {
-            ExceptionWritePlan plan = new ExceptionWritePlan();
+            return writeUntilAcceptable(values, null, problem -> {});
+        }
+
+        /**
+         * Writes the values as {@link #write} does, but omits any field that cannot be serialized or that holds a bean,
+         * and writes the collections and maps of libraries as those of the JDK.
+         *
+         * @param substitute returns the object to write for each part of the values
+         * @param onOmission receives the reason for each omitted field
+         */
+        public byte[] writeLeniently(
+                UnaryOperator<Object> substitute, Consumer<String> onOmission, @Nullable Object... values)
+                throws ValueCodecException {
+            return writeUntilAcceptable(values, substitute, onOmission);
+        }
+
+        private byte[] writeUntilAcceptable(
+                @Nullable Object[] values, @Nullable UnaryOperator<Object> substitute, Consumer<String> onOmission)
+                throws ValueCodecException {
+            ExceptionWritePlan plan = new ExceptionWritePlan(type -> isForStore && allowed.belongsToLibrary(type));
             while (true) {
                 Output output;
                 try {
-                    output = write(values, plan, null, false);
+                    output = write(values, plan, substitute, false);
                 } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                     ValueCodecException problem = translate(e);
                     if (plan.omit(problem)) {
+                        onOmission.accept(problem.getMessage());
                         continue;
                     }
                     throw problem;
@@ -182,18 +226,6 @@ public final class StateFormat {
                 if (isAcceptable(output, plan)) {
                     return output.json();
                 }
-            }
-        }
-
-        /**
-         * Writes the values as {@link #write} does, but passes each part to the redactor first. A part that cannot be
-         * serialized is replaced or omitted. {@link #read} may reject the output, for example in a record's constructor.
-         */
-        public byte[] writeRedacted(Redactor redactor, @Nullable Object... values) throws ValueCodecException {
-            try {
-                return write(values, new ExceptionWritePlan(), redactor, false).json();
-            } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
-                throw translate(e);
             }
         }
 
@@ -224,17 +256,20 @@ public final class StateFormat {
         }
 
         private Output write(
-                @Nullable Object[] values, ExceptionWritePlan plan, @Nullable Redactor redactor, boolean escapeNonAscii)
+                @Nullable Object[] values,
+                ExceptionWritePlan plan,
+                @Nullable UnaryOperator<Object> substitute,
+                boolean escapeNonAscii)
                 throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
-                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan, redactor);
+                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan, substitute);
                 writer.startArray();
                 for (int i = 0; i < positions.length; i++) {
                     try {
-                        writer.writeTopLevel(positions[i], writer.filter(positions[i], null, values[i]));
+                        writer.writeTopLevel(positions[i], values[i]);
                     } catch (ValueCodecException e) {
                         throw e.prependPath(names[i]);
                     }
@@ -245,7 +280,7 @@ public final class StateFormat {
                     throw unpairedSurrogate;
                 }
                 // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
-                return write(values, plan, redactor, true);
+                return write(values, plan, substitute, true);
             }
             if (bytes.size() > maxLength) {
                 throw new StateWriter.OutputTooLongException();

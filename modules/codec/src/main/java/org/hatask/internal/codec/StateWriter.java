@@ -2,7 +2,6 @@ package org.hatask.internal.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,10 @@ final class StateWriter {
     private final AllowedClasses allowed;
     private final Predicate<Object> isBean;
     private final ExceptionWritePlan plan;
-    private final @Nullable PartFilter filter;
+
+    /** Replaces the parts of a {@linkplain StateFormat.Values#writeLeniently leniently written} value; otherwise null. */
+    private final @Nullable UnaryOperator<Object> substitute;
+
     private final List<Throwable> errors = new ArrayList<>();
     private final List<ReadCost> readCosts = new ArrayList<>();
     private int structureCount;
@@ -63,8 +66,8 @@ final class StateWriter {
             AllowedClasses allowed,
             Predicate<Object> isBean,
             ExceptionWritePlan plan,
-            @Nullable Redactor redactor) {
-        this.filter = redactor == null ? null : new PartFilter(redactor, allowed, isBean);
+            @Nullable UnaryOperator<Object> substitute) {
+        this.substitute = substitute;
         this.json = json;
         this.isTooLong = isTooLong;
         this.allowed = allowed;
@@ -85,13 +88,13 @@ final class StateWriter {
         return errors;
     }
 
-    /** Returns whether the current value is inside an exception. */
-    boolean isInError() {
-        return errorDepth > 0;
+    /** Returns whether the current value is inside an exception, or is written leniently. */
+    boolean mayOmitFields() {
+        return errorDepth > 0 || substitute != null;
     }
 
     boolean omits(StateField field) {
-        return isInError() && plan.omits(field);
+        return mayOmitFields() && plan.omits(field);
     }
 
     void require(ValuePosition position, Class<?> type) throws ValueCodecException {
@@ -99,11 +102,11 @@ final class StateWriter {
     }
 
     /**
-     * Throws for a Spring bean inside an exception, so that the next attempt to write omits the field that holds the
-     * bean.
+     * Throws for a Spring bean where fields may be omitted, so that the next attempt to write omits the field that holds
+     * the bean.
      */
     void rejectBean(@Nullable Object value) throws ValueCodecException {
-        if (isInError() && value != null && isBean.test(value)) {
+        if (mayOmitFields() && value != null && isBean.test(value)) {
             throw new ValueCodecException("is a bean");
         }
     }
@@ -133,33 +136,6 @@ final class StateWriter {
         }
     }
 
-    /** Returns the value to write for a field, or for a top-level value if the field is null. Null omits the field. */
-    @Nullable
-    Object filter(ValuePosition position, @Nullable Field field, @Nullable Object value) {
-        if (filter == null) {
-            return value;
-        }
-        return field == null
-                ? filter.filter(position, null, "", value, restricted)
-                : filter.filter(
-                        position,
-                        field,
-                        field.getName(),
-                        value,
-                        allowed.restrictsFieldsOf(field.getDeclaringClass(), restricted));
-    }
-
-    /** Returns whether a {@link Redactor} changes the parts of values. */
-    boolean redacts() {
-        return filter != null;
-    }
-
-    /** Returns the elements, or the alternating keys and values, to write for a container. */
-    @Nullable
-    Object[] filter(@Nullable Object[] items, ValuePosition... positions) {
-        return filter == null ? items : filter.filter(items, positions, restricted);
-    }
-
     /** Writes the value of a field that <code>owner</code> declares. */
     void writeField(Class<?> owner, ValuePosition position, Object value) throws IOException {
         boolean before = restricted;
@@ -182,8 +158,7 @@ final class StateWriter {
      * Writes an array of values. The positions repeat: with two positions, they alternate as for the keys and values of
      * a map.
      */
-    void writeItems(@Nullable Object[] items, ValuePosition... positions) throws IOException {
-        @Nullable Object[] values = filter(items, positions);
+    void writeItems(@Nullable Object[] values, ValuePosition... positions) throws IOException {
         startArray();
         for (int i = 0; i < values.length; i++) {
             try {
@@ -210,12 +185,13 @@ final class StateWriter {
         writeValue(position, value);
     }
 
-    void writeValue(ValuePosition position, @Nullable Object value) throws IOException {
-        if (value == null) {
+    void writeValue(ValuePosition position, @Nullable Object original) throws IOException {
+        if (original == null) {
             json.writeNull();
             return;
         }
-        Redactor.Part outer = filter == null ? null : filter.enter(value);
+        Object replacement = substitute == null ? original : substitute.apply(original);
+        Object value = replacement == original || position.accepts(replacement.getClass()) ? replacement : original;
         if (isTooLong.getAsBoolean()) {
             throw new OutputTooLongException();
         }
@@ -224,10 +200,11 @@ final class StateWriter {
             Object target = lazy.unwrap(value);
             if (target != value) {
                 writeValue(position, target);
-                leave(outer);
                 return;
             }
             shape = lazy.shapeOf(value);
+        } else if (substitute != null) {
+            shape = replaceLibraryContainer(position, shape);
         }
         if (shape.hasIdentity() || shape.hasMembers()) {
             rejectBean(value);
@@ -266,13 +243,14 @@ final class StateWriter {
             shape.write(this, value);
             json.writeEndObject();
         }
-        leave(outer);
     }
 
-    private void leave(Redactor.@Nullable Part outer) {
-        if (filter != null) {
-            filter.leave(outer);
-        }
+    /** Returns the shape of a JDK container for a library's container, such as a JSON parser's map of claims. */
+    private Shape replaceLibraryContainer(ValuePosition position, Shape shape) throws ValueCodecException {
+        Class<?> standard = JdkContainers.standardClass(shape.type());
+        return standard != null && allowed.belongsToLibrary(shape.type()) && position.accepts(standard)
+                ? position.shape(standard)
+                : shape;
     }
 
     private void writeReference(int number, Shape shape, boolean isTypeImplied) throws IOException {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes an exception that cannot be recreated on the reading node, because that node lacks the class or because
- * the copy's {@code getMessage} would throw. The exception is read as a {@link RemoteTaskException} with the original
- * class name, message and cause.
+ * the copy's {@code getMessage} would fail. The exception is read as a {@link RemoteTaskException} with the original
+ * class name, message, cause and stack trace.
  */
 final class TextOnlyExceptionShape extends Shape {
 
@@ -17,10 +17,12 @@ final class TextOnlyExceptionShape extends Shape {
     static final String TEXT_ONLY = "-text";
 
     private final ValuePosition throwablePosition;
+    private final ValuePosition framePosition;
 
     TextOnlyExceptionShape(String name, Shapes shapes) {
         super(name, RemoteTaskException.class);
         this.throwablePosition = shapes.position(Throwable.class);
+        this.framePosition = shapes.position(Object.class);
     }
 
     @Override
@@ -38,6 +40,8 @@ final class TextOnlyExceptionShape extends Shape {
         out.json().writeEndArray();
         out.json().writeFieldName(ThrowableShape.CAUSE);
         out.writeValue(throwablePosition, ThrowableAccess.cause(error));
+        out.json().writeFieldName(ThrowableShape.TRACE);
+        out.writeItems(StackTraceCodec.toItems(error), framePosition);
     }
 
     @Override
@@ -45,6 +49,7 @@ final class TextOnlyExceptionShape extends Shape {
         int index = in.startError();
         String message = null;
         Throwable cause = null;
+        StackTraceElement[] trace = {};
         while (in.json().currentToken() == JsonToken.FIELD_NAME) {
             String member = in.json().currentName();
             in.json().nextToken();
@@ -52,6 +57,10 @@ final class TextOnlyExceptionShape extends Shape {
                 message = firstText(in);
             } else if (member.equals(ThrowableShape.CAUSE)) {
                 cause = in.readValue(throwablePosition) instanceof Throwable read ? read : null;
+            } else if (member.equals(ThrowableShape.TRACE)) {
+                in.startArray("stack trace");
+                trace = StackTraceCodec.fromItems(
+                        in.readItems(false, framePosition).parts(), in.origin());
             } else {
                 in.skip();
             }
@@ -61,6 +70,7 @@ final class TextOnlyExceptionShape extends Shape {
         String type = name().replace(TEXT_ONLY, "");
         Throwable error =
                 new RemoteTaskException(type + (message == null ? "" : ": " + message), "", node, List.of(type), cause);
+        error.setStackTrace(trace);
         in.errors().set(index, error);
         in.register(number, error);
         return error;

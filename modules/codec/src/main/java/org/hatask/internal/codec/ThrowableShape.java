@@ -33,7 +33,7 @@ final class ThrowableShape extends Shape {
     private static final String NEXT = ".next";
 
     private static final String SUPPRESSED = ".suppressed";
-    private static final String TRACE = ".trace";
+    static final String TRACE = ".trace";
 
     private final List<StateField> fields;
     private final ExceptionConstructor jdkConstructor;

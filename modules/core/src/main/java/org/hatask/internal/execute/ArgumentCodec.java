@@ -72,6 +72,9 @@ public interface ArgumentCodec {
     /** Serializes an exception with those of its fields and causes that are serializable. Never throws. */
     byte[] writeError(TaskDefinition task, Outcome.Failed failure);
 
+    /** Works like {@link #writeError}, but omits the fields that the exception classes of libraries declare. */
+    byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure);
+
     /**
      * Recreates an exception, or creates a {@link org.hatask.RemoteTaskException} if this node lacks the exception's
      * class.

@@ -36,8 +36,18 @@ public interface CallerContext {
      */
     String capture(String taskName);
 
+    /** Works like {@link #capture}, but returns only the values that may be written to the task store. */
+    default String captureForStore(String taskName) {
+        return capture(taskName);
+    }
+
     /** Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current. */
     void restore(String captured);
+
+    /** Works like {@link #restore}, for the result of {@link #captureForStore}. */
+    default void restoreFromStore(TaskDefinition task, String captured) {
+        restore(captured);
+    }
 
     /** Removes all values from the current thread, after every attempt. */
     void clear();

@@ -130,9 +130,7 @@ final class MethodCaller {
             runningAttempt.reportStartToJournal();
             result = TaskContext.callWith(runningAttempt, () -> {
                 if (!runningAttempt.isOnCallerThread()) {
-                    if (!attempt.callerContext().isEmpty()) {
-                        callerContext.restore(attempt.callerContext());
-                    }
+                    restoreCallerContext(runningAttempt);
                     putLogContext(attempt);
                 }
                 runningAttempt.openChildren(childrenFactory);
@@ -144,6 +142,18 @@ final class MethodCaller {
         StopCause stop = runningAttempt.stopReasonAtFinish(error != null);
         observed.returned();
         return new MethodResult(observed, result, error, stop);
+    }
+
+    private void restoreCallerContext(RunningAttempt runningAttempt) {
+        Attempt attempt = runningAttempt.details();
+        if (attempt.callerContext().isEmpty()) {
+            return;
+        }
+        if (runningAttempt.isDurable()) {
+            callerContext.restoreFromStore(attempt.task(), attempt.callerContext());
+        } else {
+            callerContext.restore(attempt.callerContext());
+        }
     }
 
     /**

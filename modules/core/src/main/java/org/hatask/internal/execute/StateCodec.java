@@ -82,10 +82,14 @@ public final class StateCodec implements ArgumentCodec {
         error.put("text", String.class);
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
+        StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature);
+        StateFormat.Values resultFormat =
+                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature);
         return new TaskFormats(
-                format.values(arguments, declaringClass, signature),
-                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature),
-                format.values(Map.of("checkpoint", Object.class), declaringClass, signature),
+                task.isDurable() ? argumentFormat.forStore() : argumentFormat,
+                task.isDurable() ? resultFormat.forStore() : resultFormat,
+                format.values(Map.of("checkpoint", Object.class), declaringClass, signature)
+                        .forStore(),
                 format.values(error, declaringClass, signature));
     }
 
@@ -229,7 +233,15 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public byte[] writeError(TaskDefinition task, Outcome.Failed failure) {
-        StateFormat.Values errors = formats(task).errors();
+        return writeError(formats(task).errors(), failure);
+    }
+
+    @Override
+    public byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure) {
+        return writeError(formats(task).errors().forStore(), failure);
+    }
+
+    private static byte[] writeError(StateFormat.Values errors, Outcome.Failed failure) {
         Throwable error = failure.error();
         String[] types = failure.typeNames().toArray(String[]::new);
         try {
@@ -288,6 +300,9 @@ public final class StateCodec implements ArgumentCodec {
                 nodeId,
                 types,
                 parts[2] instanceof RemoteTaskException unknown ? unknown.getCause() : null);
+        if (parts[2] instanceof RemoteTaskException unknown) {
+            remote.setStackTrace(unknown.getStackTrace());
+        }
         return new Outcome.Failed(remote, types);
     }
 

@@ -244,6 +244,10 @@ public final class TaskDefinitionFactory {
                     || CompletableFuture.class == method.getReturnType()
                     || Mono.class == method.getReturnType();
             Type result = resultType(async);
+            if (delivery == Delivery.DURABLE) {
+                parameters.forEach(type -> refuseCredentials("parameter", type));
+                refuseCredentials("result", result);
+            }
             Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
             Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
             FlowDeclaration flow = new FlowDeclaration(where, name);
@@ -686,6 +690,17 @@ public final class TaskDefinitionFactory {
                         "cannot be called on another node: " + problem + ".",
                         "Pass only the data that the method needs, for example as a record, or declare the field"
                                 + " transient to exclude it from serialization.");
+            }
+        }
+
+        private void refuseCredentials(String label, Type type) {
+            for (Class<?> declared : format.declaredClasses(type)) {
+                if (CredentialTypes.includes(declared)) {
+                    throw invalid(
+                            "is durable and would store credentials: its " + label + " of type " + type.getTypeName()
+                                    + " is or contains a " + declared.getName() + ".",
+                            "Use the user's name or id instead, or declare the field transient. The task already runs as its caller, and a TaskUserResolver bean can load the principal.");
+                }
             }
         }
 

@@ -17,7 +17,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Keeps the state of one task from reaching the next task on a reused thread. Reads and clears the thread-locals of
- * well-known holder classes, such as the MDC and Spring's transaction, security and request holders. Holders of
+ * well-known holder classes, such as the MDC and Spring's transaction and request holders. Holders of
  * optional libraries are looked up by name. Thread-safe.
  */
 final class ThreadState {
@@ -26,7 +26,6 @@ final class ThreadState {
 
     private static final String TRANSACTIONS =
             "org.springframework.transaction.support.TransactionSynchronizationManager";
-    private static final String SECURITY = "org.springframework.security.core.context.SecurityContextHolder";
     private static final String REQUEST = "org.springframework.web.context.request.RequestContextHolder";
 
     private final @Nullable ClassLoader loader;
@@ -36,7 +35,7 @@ final class ThreadState {
 
     /**
      * @param loader the class loader of the application
-     * @param callerContext clears the holders that the application has registered
+     * @param callerContext clears the user, and the holders that the application has registered
      */
     ThreadState(@Nullable ClassLoader loader, CallerContext callerContext) {
         this.loader = loader;
@@ -51,20 +50,6 @@ final class ThreadState {
         Method unbind = find(TRANSACTIONS, "unbindResourceIfPossible", Object.class);
         if (unbind != null) {
             cleaners.add(() -> transactionResources().forEach(key -> ReflectionUtils.invokeMethod(unbind, null, key)));
-        }
-        Method strategy = find(SECURITY, "getContextHolderStrategy");
-        Method clearUser = find(SECURITY, "clearContext");
-        if (strategy != null && clearUser != null) {
-            cleaners.add(() -> clearUser(strategy, clearUser));
-        }
-    }
-
-    /** Clears the user, except with Spring Security's MODE_GLOBAL, where the user belongs to the whole process. */
-    private static void clearUser(Method strategy, Method clear) {
-        Object holderStrategy = ReflectionUtils.invokeMethod(strategy, null);
-        if (holderStrategy != null
-                && !holderStrategy.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy")) {
-            ReflectionUtils.invokeMethod(clear, null);
         }
     }
 

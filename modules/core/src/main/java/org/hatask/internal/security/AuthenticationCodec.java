@@ -1,8 +1,8 @@
 package org.hatask.internal.security;
 
 import java.lang.reflect.Type;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
-import java.security.Principal;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,25 +17,17 @@ import org.hatask.internal.codec.ValueCodecException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.security.authentication.AbstractAuthenticationToken;
-import org.springframework.security.authentication.AnonymousAuthenticationToken;
-import org.springframework.security.authentication.RememberMeAuthenticationToken;
-import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
-import org.springframework.security.core.AuthenticatedPrincipal;
 import org.springframework.security.core.Authentication;
+import org.springframework.security.core.CredentialsContainer;
 import org.springframework.security.core.GrantedAuthority;
-import org.springframework.security.core.authority.AuthorityUtils;
-import org.springframework.security.core.userdetails.User;
-import org.springframework.security.core.userdetails.UserDetails;
+import org.springframework.security.core.authority.SimpleGrantedAuthority;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.StringUtils;
 
 /**
- * Serializes an {@link Authentication} without its credentials, as one line of text. Thread-safe.
+ * Serializes an {@link Authentication} as one line of text. Thread-safe.
  *
- * <p>The line has a <em>summary</em>, which is the name and the authorities, followed by a tab and the state of the
- * whole object. The summary has no application classes, so a task still runs as its user after a deployment has changed
- * these classes.
+ * <p>The line of a stored task is a {@link UserSummary}. The line of a direct call continues with a tab and the state of
+ * the whole object. If the receiver cannot read that state, the task still runs with the summary.
  */
 public final class AuthenticationCodec {
 
@@ -45,7 +37,6 @@ public final class AuthenticationCodec {
     private static final int MAX_LENGTH = 128 * 1024;
 
     private static final int MAX_WARNINGS = 100;
-    private static final int MAX_CREDENTIAL_PLACES = 1000;
 
     /** The data classes of Spring Security that are allowed in addition to the application's classes. */
     private static final List<String> SECURITY_CLASSES = List.of(
@@ -76,59 +67,8 @@ public final class AuthenticationCodec {
             "web.authentication.preauth.PreAuthenticatedAuthenticationToken",
             "web.authentication.switchuser.SwitchUserGrantedAuthority");
 
-    /** How the user has logged in, as far as method security distinguishes that. */
-    private enum Login {
-        FULL,
-        REMEMBERED,
-        ANONYMOUS,
-        UNVERIFIED
-    }
-
-    private record Summary(Login login, String name, List<String> authorities) {
-
-        Summary {
-            Objects.requireNonNull(login);
-            Objects.requireNonNull(name);
-            authorities = authorities.stream().filter(StringUtils::hasText).toList();
-        }
-
-        static Summary of(Authentication user, @Nullable String name) {
-            Login login = user instanceof AnonymousAuthenticationToken
-                    ? Login.ANONYMOUS
-                    : user instanceof RememberMeAuthenticationToken ? Login.REMEMBERED : Login.FULL;
-            Collection<? extends GrantedAuthority> granted = user.getAuthorities();
-            return new Summary(
-                    user.isAuthenticated() ? login : Login.UNVERIFIED,
-                    name == null || CredentialNames.looksLikeCredential(name) ? "" : name,
-                    granted == null
-                            ? List.of()
-                            : granted.stream()
-                                    .map(GrantedAuthority::getAuthority)
-                                    .toList());
-        }
-
-        boolean describes(Authentication user) {
-            Summary other = of(user, hasPrintedName(user) ? name : user.getName());
-            return login == other.login
-                    && name.equals(other.name)
-                    && Set.copyOf(authorities).equals(Set.copyOf(other.authorities));
-        }
-
-        Authentication toAuthentication() {
-            List<GrantedAuthority> granted = AuthorityUtils.createAuthorityList(authorities);
-            Object principal = new User(name.isEmpty() ? "unknown" : name, "", granted);
-            return switch (login) {
-                case FULL -> UsernamePasswordAuthenticationToken.authenticated(principal, null, granted);
-                case REMEMBERED -> new RememberMeAuthenticationToken("ha-task", principal, granted);
-                case ANONYMOUS -> new AnonymousAuthenticationToken("ha-task", principal, granted);
-                case UNVERIFIED -> UsernamePasswordAuthenticationToken.unauthenticated(principal, null);
-            };
-        }
-    }
-
     private final StateFormat.Values summaryFormat;
     private final StateFormat.Values stateFormat;
-    private final Set<String> credentialPlaces = ConcurrentHashMap.newKeySet();
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
     /**
@@ -145,54 +85,58 @@ public final class AuthenticationCodec {
                         : Stream.empty())
                 .toList();
         this.summaryFormat =
-                new StateFormat(MAX_LENGTH, List.of()).values(Map.of("user", Summary.class), loader, List.of());
+                new StateFormat(MAX_LENGTH, List.of()).values(Map.of("user", UserSummary.class), loader, List.of());
         this.stateFormat = format.values(Map.of("authentication", Authentication.class), loader, securityClasses);
     }
 
     /**
-     * Serializes the user for a call of this task.
+     * Serializes the user for a direct call of this task.
      *
      * @throws TaskRejectedException if even the summary is too long
      */
     String write(String task, Authentication user) {
-        String state = "";
-        boolean hasPrintedName = hasPrintedName(user);
-        String name = hasPrintedName ? null : user.getName();
-        CredentialRedactor redactor =
-                new CredentialRedactor(user, loss -> warn(task, "gets an incomplete copy", loss), this::logCredential);
-        boolean isNameProtected = name != null && redactor.protectName(name);
+        String summary = write(task, UserSummary.of(user));
         try {
-            state = text(stateFormat.writeRedacted(redactor, user));
-            if (!isNameProtected && name != null && redactor.protectName(name)) {
-                // Only its field has shown that the name is a credential, and other fields may have the same text.
-                state = text(stateFormat.writeRedacted(redactor, user));
-            }
-            // The toString method of the original could print a credential.
-            name = hasPrintedName ? readState(state).getName() : name;
-        } catch (ValueCodecException | RuntimeException e) {
-            state = "";
-            warnOfSummary(task, "the " + user.getClass().getName() + " cannot be copied: " + describe(e));
-            name = hasPrintedName ? redactor.findName() : name;
-            if (hasPrintedName && name == null) {
-                warn(
-                        task,
-                        "does not get the name",
-                        "the principal of the " + user.getClass().getName()
-                                + " has no name, so the task's user is called \"unknown\". Let the principal implement"
-                                + " AuthenticatedPrincipal");
-            }
+            return summary + "\t"
+                    + text(stateFormat.writeLeniently(
+                            AuthenticationCodec::toCopyable, reason -> warnOfOmission(task, reason), user));
+        } catch (ValueCodecException e) {
+            warnOfSummary(task, "the " + user.getClass().getName() + " cannot be copied: " + e.getMessage());
+            return summary;
         }
-        if (!hasPrintedName && name != null && redactor.protectName(name)) {
-            name = CredentialRedactor.PROTECTED;
+    }
+
+    /** Replaces a URL and an authority that is a lambda, which cannot be copied. Returns other parts unchanged. */
+    private static Object toCopyable(Object part) {
+        if (part instanceof URL url) {
+            // The issuer of a token is a URL. Spring Security converts the text back when it reads the claim.
+            return url.toString();
+        }
+        return part instanceof GrantedAuthority authority && part.getClass().isSynthetic()
+                ? new SimpleGrantedAuthority(authority.getAuthority())
+                : part;
+    }
+
+    /**
+     * Serializes the user for a stored task.
+     *
+     * @throws TaskRejectedException if the summary is too long
+     */
+    String writeSummary(String task, Authentication user) {
+        UserSummary summary = UserSummary.of(user);
+        if (summary.name().isEmpty()) {
             warn(
                     task,
                     "does not get the name",
-                    "the name of the " + user.getClass().getName()
-                            + " is a credential, so the task's user is called " + name
-                            + ". Use the account's name or id as the principal");
+                    "the principal of the " + user.getClass().getName()
+                            + " declares no name. Let the principal implement AuthenticatedPrincipal");
         }
+        return write(task, summary);
+    }
+
+    private String write(String task, UserSummary summary) {
         try {
-            return text(summaryFormat.write(Summary.of(user, name))) + "\t" + state;
+            return text(summaryFormat.write(summary));
         } catch (ValueCodecException e) {
             throw new TaskRejectedException(
                     "Task " + task + " was not started: the name and the authorities of the caller's user are longer"
@@ -203,30 +147,26 @@ public final class AuthenticationCodec {
         }
     }
 
-    /** Returns whether the name of the user may be the result of the principal's {@code toString}. */
-    private static boolean hasPrintedName(Authentication user) {
-        Object principal = user.getPrincipal();
-        boolean hasOwnName = principal == null
-                || principal instanceof String
-                || principal instanceof UserDetails
-                || principal instanceof AuthenticatedPrincipal
-                || principal instanceof Principal;
-        return !hasOwnName
-                && ClassUtils.getMethod(user.getClass(), "getName").getDeclaringClass()
-                        == AbstractAuthenticationToken.class;
-    }
-
     /**
-     * Deserializes the user for an attempt of this task.
+     * Deserializes the user of a direct call, and erases the credentials of that copy.
      *
      * @throws TaskRejectedException if the summary is invalid
      */
     Authentication read(String task, String line) {
         String[] parts = line.split("\t", 2);
+        UserSummary summary = readSummary(task, parts[0]);
+        Authentication user = parts.length < 2 ? null : tryRead(task, summary, parts[1]);
+        return user != null ? user : summary.toAuthentication();
+    }
+
+    /**
+     * Deserializes the user of a stored task.
+     *
+     * @throws TaskRejectedException if the summary is invalid
+     */
+    UserSummary readSummary(String task, String line) {
         try {
-            Summary summary = (Summary) Objects.requireNonNull(summaryFormat.read(bytes(parts[0]), null)[0]);
-            Authentication user = parts.length < 2 || parts[1].isEmpty() ? null : tryRead(task, summary, parts[1]);
-            return user != null ? user : summary.toAuthentication();
+            return (UserSummary) Objects.requireNonNull(summaryFormat.read(bytes(line), null)[0]);
         } catch (ValueCodecException | RuntimeException e) {
             throw new TaskRejectedException(
                     "Task " + task + " was not executed: the data of its user is invalid. Check whether the stored"
@@ -236,9 +176,13 @@ public final class AuthenticationCodec {
         }
     }
 
-    private @Nullable Authentication tryRead(String task, Summary summary, String state) {
+    private @Nullable Authentication tryRead(String task, UserSummary summary, String state) {
         try {
-            Authentication user = readState(state);
+            Authentication user =
+                    (Authentication) Objects.requireNonNull(stateFormat.read(bytes(state), null)[0]);
+            if (user instanceof CredentialsContainer container) {
+                container.eraseCredentials();
+            }
             if (summary.describes(user)) {
                 return user;
             }
@@ -250,10 +194,6 @@ public final class AuthenticationCodec {
         return null;
     }
 
-    private Authentication readState(String state) throws ValueCodecException {
-        return (Authentication) Objects.requireNonNull(stateFormat.read(bytes(state), null)[0]);
-    }
-
     /** Omits the message of an exception from application code, which could contain a credential. */
     private static String describe(Throwable e) {
         return e instanceof ValueCodecException
@@ -261,10 +201,12 @@ public final class AuthenticationCodec {
                 : e.getClass().getName();
     }
 
-    private void logCredential(String place) {
-        if (credentialPlaces.size() < MAX_CREDENTIAL_PLACES && credentialPlaces.add(place)) {
-            log.info("In the caller's user, {} is treated as a credential, so tasks do not get its value", place);
-        }
+    private void warnOfOmission(String task, String reason) {
+        warn(
+                task,
+                "gets an incomplete copy",
+                reason
+                        + ". The field is null in the task. If the task needs the value, pass its data as an argument; otherwise make the field transient");
     }
 
     private void warnOfSummary(String task, String reason) {

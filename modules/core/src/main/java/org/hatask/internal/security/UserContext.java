@@ -1,12 +1,18 @@
 package org.hatask.internal.security;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.hatask.FailedTask;
 import org.hatask.TaskContext;
 import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.spi.TaskUserResolver;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.ReactiveSecurityContextHolder;
 import org.springframework.security.core.context.SecurityContext;
@@ -22,9 +28,14 @@ import reactor.util.context.ContextView;
  */
 public final class UserContext implements CallerContext {
 
+    /** The holder of MODE_GLOBAL. The class is not public, and Spring Security has no method that returns the mode. */
+    private static final String GLOBAL_HOLDER =
+            "org.springframework.security.core.context.GlobalSecurityContextHolderStrategy";
+
     private final CallerContext others;
     private final AuthenticationCodec codec;
     private final Supplier<Optional<SecurityContextHolderStrategy>> strategyBean;
+    private final ObjectProvider<TaskUserResolver> resolverBean;
     private final boolean enabled;
 
     /** The user of the {@code Mono} whose call the current thread is dispatching. */
@@ -38,19 +49,29 @@ public final class UserContext implements CallerContext {
             CallerContext others,
             AuthenticationCodec codec,
             Supplier<Optional<SecurityContextHolderStrategy>> strategyBean,
+            ObjectProvider<TaskUserResolver> resolverBean,
             boolean enabled) {
         this.others = others;
         this.codec = codec;
         this.strategyBean = strategyBean;
+        this.resolverBean = resolverBean;
         this.enabled = enabled;
     }
 
     @Override
     public String capture(String taskName) {
-        String values = others.capture(taskName);
+        return addUser(others.capture(taskName), user -> codec.write(taskName, user));
+    }
+
+    @Override
+    public String captureForStore(String taskName) {
+        return addUser(others.captureForStore(taskName), user -> codec.writeSummary(taskName, user));
+    }
+
+    private String addUser(String values, Function<Authentication, String> writer) {
         Optional<Authentication> reactiveUser = subscriber.get();
         Authentication user = reactiveUser != null ? reactiveUser.orElse(null) : currentUser();
-        return user == null ? values : values + "\t" + codec.write(taskName, user);
+        return user == null ? values : values + "\t" + writer.apply(user);
     }
 
     private @Nullable Authentication currentUser() {
@@ -67,18 +88,40 @@ public final class UserContext implements CallerContext {
 
     /** With Spring Security's MODE_GLOBAL the user belongs to the whole process, and no task may replace that user. */
     private static boolean isGlobal(SecurityContextHolderStrategy holder) {
-        return holder.getClass().getName().endsWith(".GlobalSecurityContextHolderStrategy");
+        return holder.getClass().getName().equals(GLOBAL_HOLDER);
     }
 
     @Override
     public void restore(String captured) {
+        String task = TaskContext.find().map(TaskContext::taskName).orElse("unknown");
+        restoreOthers(captured).ifPresent(line -> setUser(codec.read(task, line)));
+    }
+
+    @Override
+    public void restoreFromStore(TaskDefinition task, String captured) {
+        restoreOthers(captured).ifPresent(line -> setUser(resolve(task, codec.readSummary(task.name(), line))));
+    }
+
+    /** Restores the other context, and returns the serialized user if there is one to restore. */
+    private Optional<String> restoreOthers(String captured) {
         int tab = captured.indexOf('\t');
         if (tab != 0) {
             others.restore(tab < 0 ? captured : captured.substring(0, tab));
         }
-        if (tab >= 0 && enabled) {
-            String task = TaskContext.find().map(TaskContext::taskName).orElse("unknown");
-            setUser(codec.read(task, captured.substring(tab + 1)));
+        return tab >= 0 && enabled ? Optional.of(captured.substring(tab + 1)) : Optional.empty();
+    }
+
+    private @Nullable Authentication resolve(TaskDefinition task, UserSummary summary) {
+        TaskUserResolver resolver = resolverBean.getIfAvailable();
+        try {
+            return resolver == null ? summary.toAuthentication() : summary.resolveWith(resolver, task.name());
+        } catch (AccessDeniedException e) {
+            // A failure handler runs without the rejected user. Otherwise the rejection of a task could never be
+            // handled.
+            if (task.parameterTypes().equals(List.of(FailedTask.class))) {
+                return null;
+            }
+            throw e;
         }
     }
 
@@ -101,10 +144,9 @@ public final class UserContext implements CallerContext {
         }
     }
 
-    /** Clears the application's holder. The executor clears the static holder itself. */
     @Override
     public void clear() {
-        strategyBean.get().ifPresent(holder -> setUser(holder, null));
+        setUser(null);
         others.clear();
     }
 

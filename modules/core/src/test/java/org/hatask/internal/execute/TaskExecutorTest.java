@@ -48,8 +48,6 @@ import org.mockito.Mockito;
 import org.slf4j.MDC;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.context.i18n.LocaleContextHolder;
-import org.springframework.security.authentication.TestingAuthenticationToken;
-import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 @Timeout(120)
@@ -259,14 +257,12 @@ class TaskExecutorTest {
             List<Object> seen = Arrays.asList(
                     MDC.get("request"),
                     LocaleContextHolder.getLocaleContext(),
-                    SecurityContextHolder.getContext().getAuthentication(),
                     TransactionSynchronizationManager.getCurrentTransactionName(),
                     TransactionSynchronizationManager.getResource("pool"),
                     thread.isInterrupted() ? "interrupted" : null,
                     thread.getContextClassLoader() == null ? "no class loader" : null);
             MDC.put("request", "r1");
             LocaleContextHolder.setLocale(Locale.FRENCH);
-            SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("ann", ""));
             TransactionSynchronizationManager.setCurrentTransactionName("t");
             TransactionSynchronizationManager.bindResource("pool", "connection");
             thread.setContextClassLoader(null);
@@ -276,7 +272,7 @@ class TaskExecutorTest {
 
         while (!reused.get()) {
             assertThat(local(attempt("context"), body).join())
-                    .isEqualTo(new Outcome.Succeeded(Collections.nCopies(7, null)));
+                    .isEqualTo(new Outcome.Succeeded(Collections.nCopies(6, null)));
         }
     }
 

@@ -204,6 +204,11 @@ final class TestTasks {
         }
 
         @Override
+        public byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure) {
+            return writeError(task, failure);
+        }
+
+        @Override
         public Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId) {
             return Outcome.Failed.of(new IllegalStateException(nodeId + ": " + string(json)));
         }

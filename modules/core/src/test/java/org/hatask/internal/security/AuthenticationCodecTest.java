@@ -9,14 +9,13 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 import org.hatask.TaskRejectedException;
+import org.hatask.spi.TaskUserResolver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +27,7 @@ import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.authentication.RememberMeAuthenticationToken;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.Authentication;
+import org.springframework.security.core.CredentialsContainer;
 import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.userdetails.User;
@@ -45,7 +45,7 @@ import org.springframework.security.oauth2.server.resource.authentication.JwtAut
 import org.springframework.security.oauth2.server.resource.introspection.OAuth2IntrospectionAuthenticatedPrincipal;
 import org.springframework.security.web.authentication.WebAuthenticationDetails;
 
-/** Copies every common kind of user. All credentials in this test contain the word {@code hush}. */
+/** Copies and summarizes every common kind of user. All credentials in this test contain the word {@code hush}. */
 @ExtendWith(OutputCaptureExtension.class)
 class AuthenticationCodecTest {
 
@@ -62,7 +62,8 @@ class AuthenticationCodecTest {
 
     private String write(Authentication user) {
         String line = codec.write("job", user);
-        assertThat(line).doesNotContain("hush", "\n");
+        assertThat(line).doesNotContain("\n");
+        assertThat(codec.writeSummary("job", user)).doesNotContain("hush", "userId", "\n");
         return line;
     }
 
@@ -77,22 +78,14 @@ class AuthenticationCodecTest {
         return typed;
     }
 
-    record Password(String value) {}
-
     static class Account {
         long id = 7;
         String nick = "ann";
-        String langKey = "de";
-        int failedPasswordAttempts = 2;
-        String kennwort = "hush-of-any-name";
-        String previous = "$2a$10$hush";
-        String resetKey = "hush";
-        Password oldPassword = new Password("hush");
-        String[] notes = {"note", "{noop}hush"};
-        Map<String, Object> settings = new HashMap<>(Map.of("theme", "dark", "refresh_token", "hush"));
+        String tenantHash = "a1b2";
+        String kennwort = "hush";
     }
 
-    static class Member implements UserDetails {
+    static class Member implements UserDetails, CredentialsContainer {
         final Account account = new Account();
         Object helper;
 
@@ -110,13 +103,14 @@ class AuthenticationCodecTest {
         public String getUsername() {
             return account.nick;
         }
-    }
 
-    record Customer(long id, String passwordHash) {
-        Customer {
-            Objects.requireNonNull(passwordHash);
+        @Override
+        public void eraseCredentials() {
+            account.kennwort = null;
         }
     }
+
+    record Customer(long id, String totpSeed) {}
 
     enum Right implements GrantedAuthority {
         READ;
@@ -148,7 +142,7 @@ class AuthenticationCodecTest {
     }
 
     @Test
-    void springsUserArrivesWithoutPasswordAndSessionAndTheOriginalKeepsThem(CapturedOutput output) {
+    void springsUserArrivesWithoutPasswordAndTheOriginalKeepsIt(CapturedOutput output) {
         User user = new User("änn\t\n", "hush", ADMIN);
         UsernamePasswordAuthenticationToken original = authenticated(user, "hush", ADMIN);
         original.setDetails(new WebAuthenticationDetails("10.0.0.1", "hush"));
@@ -157,171 +151,57 @@ class AuthenticationCodecTest {
 
         assertThat(copy.getPrincipal()).isEqualTo(user);
         assertThat(copy.getCredentials()).isNull();
-        assertThat(copy.getDetails()).isEqualTo(new WebAuthenticationDetails("10.0.0.1", null));
+        assertThat(((User) copy.getPrincipal()).getPassword()).isNull();
+        assertThat(copy.getDetails()).isEqualTo(original.getDetails());
         assertThat(List.of(user.getPassword(), original.getCredentials())).containsOnly("hush");
         assertThat(output).doesNotContain("caller's user");
     }
 
     @Test
-    void aCustomPrincipalKeepsEverythingButItsCredentials() {
-        Account account =
-                ((Member) copy(authenticated(new Member(), null, ADMIN)).getPrincipal()).account;
+    void aCustomPrincipalLosesOnlyWhatItErases() {
+        Member original = new Member();
 
-        assertThat(account)
-                .extracting("id", "nick", "langKey", "failedPasswordAttempts", "kennwort", "oldPassword")
-                .containsExactly(7L, "ann", "de", 2, null, new Password("[PROTECTED]"));
-        assertThat(account.settings).containsEntry("theme", "dark");
-        assertThat(account.notes).contains("note");
+        Member copy = (Member) copy(authenticated(original, null, ADMIN)).getPrincipal();
+
+        assertThat(copy.account)
+                .extracting("id", "nick", "tenantHash", "kennwort")
+                .containsExactly(7L, "ann", "a1b2", null);
+        assertThat(original.getPassword()).isEqualTo("hush");
     }
 
-    record Staff(String username, Map<String, Object> data) {}
-
-    private Map<String, Object> copyData(Map<String, Object> data) {
-        return ((Staff) copy(authenticated(new Staff("ann", data), null, ADMIN)).getPrincipal()).data();
-    }
-
-    @Test
-    void permissionsUnderTheNameOfACredentialAreKept(CapturedOutput output) {
-        Map<String, Object> perms = Map.of(
-                "secret",
-                Set.of("read"),
-                "secrets",
-                Set.of("READ", "secrets:write"),
-                "credentials",
-                Set.of(),
-                "passwords",
-                Set.of("read"),
-                "token",
-                7,
-                "tokens",
-                "read",
-                "authorization",
-                "manager",
-                "plan",
-                "Basic Subscription");
-
-        assertThat(copyData(perms)).isEqualTo(perms);
-        assertThat(output).doesNotContain("caller's user");
+    private UserSummary stored(Authentication user) {
+        return codec.readSummary("job", codec.writeSummary("job", user));
     }
 
     @Test
-    void credentialsInContainersAreReplacedInPlaceAndLoggedOnce(CapturedOutput output) {
-        Map<String, Object> data = Map.of(
-                "secrets",
-                Set.of("hush1", "hush2"),
-                "credentials",
-                Map.of("db", "hush"),
-                "password",
-                "hush".toCharArray());
-        copyData(data);
+    void thePrintedFormOfAPrincipalIsNotStoredAsItsName(CapturedOutput output) {
+        Authentication user = authenticated(new Customer(7, "hush"), null, ADMIN);
 
-        Map<String, Object> copy = copyData(data);
-
-        assertThat((Set<?>) copy.get("secrets")).hasSize(2);
-        assertThat(copy)
-                .containsEntry("credentials", Map.of("db", "[PROTECTED]"))
-                .containsEntry("password", "[PROTECTED]".toCharArray());
-        assertThat(output.getAll())
-                .containsOnlyOnce("key \"secrets\"")
-                .containsOnlyOnce("key \"credentials\"")
-                .containsOnlyOnce("key \"password\"");
-    }
-
-    record Teller(String username, int pin, int tokens) {}
-
-    @Test
-    void aNumericPinIsACredential() {
-        assertThat(copy(authenticated(new Teller("ann", 4711, 3), null, ADMIN)).getPrincipal())
-                .isEqualTo(new Teller("ann", 0, 3));
-        assertThat(copyData(Map.of("otp", 123456L, "tokens", 3))).isEqualTo(Map.of("otp", 0L, "tokens", 3));
+        assertThat(copy(user).getPrincipal()).isEqualTo(user.getPrincipal());
+        assertThat(stored(user).name()).isEmpty();
+        assertThat(stored(user).toAuthentication().getAuthorities()).isEqualTo(ADMIN);
+        assertThat(output.getAll()).containsOnlyOnce("implement AuthenticatedPrincipal");
     }
 
     @Test
-    void authorizationHeadersAreCredentials() {
-        assertThat(copyData(Map.of(
-                        "Authorization",
-                        "Bearer hush",
-                        "proxy-authorization",
-                        List.of("Basic hush"),
-                        "header",
-                        "Basic YW5uOmh1c2g=")))
-                .isEqualTo(Map.of(
-                        "Authorization",
-                        "[PROTECTED]",
-                        "proxy-authorization",
-                        List.of("[PROTECTED]"),
-                        "header",
-                        "[PROTECTED]"));
-    }
-
-    static class ApiKeyAuthentication extends AbstractAuthenticationToken {
-        final String alias;
-        final String apiKey;
-
-        ApiKeyAuthentication(String key) {
-            super(ADMIN);
-            alias = key;
-            apiKey = key;
-            setAuthenticated(true);
-        }
-
-        @Override
-        public Object getCredentials() {
-            return null;
-        }
-
-        @Override
-        public Object getPrincipal() {
-            return apiKey;
+    void anIdAsThePrincipalIsItsName() {
+        for (Object id : List.of(7L, UUID.randomUUID())) {
+            assertThat(stored(authenticated(id, null, ADMIN)).name()).isEqualTo(id.toString());
         }
     }
 
     @Test
-    void aNameThatIsACredentialIsNotStored(CapturedOutput output) {
-        String key = "hush-0123456789-abcdef";
+    void aResolverDoesNotTurnAWeakLoginIntoAFullLogin() {
+        TaskUserResolver resolver = (name, authorities) -> authenticated(name, null, authorities);
         for (Authentication user : List.of(
-                authenticated(key, key, ADMIN),
-                authenticated("key:" + key, key, ADMIN),
-                authenticated(new User(key, "", ADMIN), key, ADMIN),
-                new ApiKeyAuthentication(key),
-                new ApiKeyAuthentication("hush"))) {
-            assertThat(copy(user).getName()).isEqualTo("[PROTECTED]");
+                new AnonymousAuthenticationToken("k", "anonymousUser", ADMIN),
+                new RememberMeAuthenticationToken("k", "ann", ADMIN),
+                UsernamePasswordAuthenticationToken.unauthenticated("ann", "hush"))) {
+            Authentication resolved = stored(user).resolveWith(resolver, "job");
+
+            assertThat(resolved).hasSameClassAs(user);
+            assertThat(resolved.isAuthenticated()).isEqualTo(user.isAuthenticated());
         }
-        assertThat(output.getAll())
-                .containsOnlyOnce("ApiKeyAuthentication is a credential")
-                .doesNotContain("hush");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"admin", "administrator"})
-    void anAccountWhosePasswordIsItsNameKeepsTheName(String name) {
-        Authentication copy = copy(authenticated(new User(name, name, ADMIN), name, ADMIN));
-
-        assertThat(copy.getName()).isEqualTo(name);
-        assertThat(((User) copy.getPrincipal()).getPassword()).isNull();
-        assertThat(copy.getCredentials()).isNull();
-    }
-
-    record Login(String username, String password) {
-        Login {
-            if (!password.startsWith("hush")) {
-                throw new IllegalArgumentException();
-            }
-        }
-    }
-
-    @Test
-    void aRecordThatValidatesItsPasswordKeepsItsNameAndAuthorities() {
-        Authentication copy = codec.read("job", write(authenticated(new Login("ann", "hush"), null, ADMIN)));
-
-        assertThat(copy.getName()).isEqualTo("ann");
-        assertThat(copy.getAuthorities()).isEqualTo(ADMIN);
-    }
-
-    @Test
-    void aRecordThatPrintsItsHashAsTheNameDoesNotLeakIt() {
-        assertThat(copy(authenticated(new Customer(7, "hush"), null, ADMIN)).getPrincipal())
-                .isEqualTo(new Customer(7, "[PROTECTED]"));
     }
 
     @Test
@@ -334,7 +214,7 @@ class AuthenticationCodecTest {
                     .isNull();
         }
         assertThat(output.getAll())
-                .contains("Task job gets an incomplete copy", "Member.helper is a Spring bean")
+                .contains("Task job gets an incomplete copy", "principal.helper is a bean")
                 .containsOnlyOnce("ReentrantLock");
     }
 
@@ -348,9 +228,7 @@ class AuthenticationCodecTest {
 
     @Test
     void anonymousRememberedAndUnverifiedUsersStaySo() {
-        assertThat(copy(new AnonymousAuthenticationToken("k", "anonymousUser", ADMIN))
-                        .getKeyHash())
-                .isZero();
+        copy(new AnonymousAuthenticationToken("k", "anonymousUser", ADMIN));
         copy(new RememberMeAuthenticationToken("k", new Member(), ADMIN));
         copy(UsernamePasswordAuthenticationToken.unauthenticated("ann", "hush"));
     }

@@ -100,7 +100,7 @@ final class BatchParents implements Children.Factory {
                 ? null
                 : StagedTask.then(
                         registry.find(then).orElseThrow(),
-                        dependencies.executor().callerContext().capture(then),
+                        dependencies.executor().callerContext().captureForStore(then),
                         registry,
                         dependencies.cluster().view());
         BatchStaging staging = new BatchStaging(store, position, parent, staged, isStopped, closed -> {

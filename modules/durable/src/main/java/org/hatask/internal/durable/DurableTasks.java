@@ -327,7 +327,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                             id,
                             storedName(),
                             task.signature(),
-                            new RecordedCall(callerContext.capture(task.name()), arguments).text(),
+                            new RecordedCall(callerContext.captureForStore(task.name()), arguments).text(),
                             now,
                             cluster.view().self().id(),
                             key,

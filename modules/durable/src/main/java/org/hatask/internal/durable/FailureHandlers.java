@@ -169,7 +169,7 @@ record FailureHandlers(
                             case NOT_RUN -> TaskFailure.Kind.UNRUNNABLE;
                         };
         String exception =
-                kind == TaskFailure.Kind.THREW ? text(codec.writeError(task, Outcome.Failed.of(error))) : null;
+                kind == TaskFailure.Kind.THREW ? text(codec.writeErrorForStore(task, Outcome.Failed.of(error))) : null;
         return new FailureSnapshot(
                 task.name() + "@" + scheduledTime,
                 task.name(),

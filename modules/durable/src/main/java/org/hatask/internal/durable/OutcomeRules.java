@@ -173,7 +173,7 @@ final class OutcomeRules {
     }
 
     private UnaryOperator<TaskRecord> failureStep(TaskDefinition task, Outcome.Failed failed) {
-        String error = text(codec.writeError(task, failed));
+        String error = text(codec.writeErrorForStore(task, failed));
         TaskFailure failure =
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);

@@ -23,7 +23,6 @@ import org.hatask.BatchStatus;
 import org.hatask.HaException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
-import org.hatask.internal.codec.Redactor.Part;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;

@@ -48,7 +48,7 @@ class ThenHandoverTest {
         Outcome.Failed failed =
                 new Outcome.Failed(new TaskResultException("unreadable", "child", null, null, null), List.of());
         ArgumentCodec codec = mock();
-        when(codec.writeError(TASK, failed)).thenReturn(new byte[0]);
+        when(codec.writeErrorForStore(TASK, failed)).thenReturn(new byte[0]);
         ClaimedTask claimed = new ClaimedTask("w.1", TASK, then, 0, 0, List.of());
         TaskRecord after = new OutcomeRules(store, codec, new TaskRegistry(List.of()), () -> List.of(other))
                 .step(claimed, failed, null)
