@@ -328,21 +328,20 @@ public class HaAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     NodeChooser haNodeChooser(ObjectProvider<LoadBalancerClientFactory> factory, Strategies strategies) {
-        return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable(), strategies), strategies);
+        return new LoadBalancerNodeChooser(() -> balancer(factory.getIfAvailable()), strategies);
     }
 
     /**
      * Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer, or lacks spring-web,
      * without which that library cannot create its context on Spring Boot 4.
      */
-    private static ReactiveLoadBalancer<ServiceInstance> balancer(
-            @Nullable LoadBalancerClientFactory factory, Strategies strategies) {
+    private static ReactiveLoadBalancer<ServiceInstance> balancer(@Nullable LoadBalancerClientFactory factory) {
         ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
                         || !ClassUtils.isPresent(
                                 "org.springframework.web.client.RestClient", HaAutoConfiguration.class.getClassLoader())
                 ? null
                 : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
-        return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer(strategies);
+        return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer();
     }
 
     @Bean

@@ -1,7 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.internal.dispatch.CandidateSupplier;
-import org.hatask.internal.dispatch.Strategies;
 import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
@@ -28,7 +27,7 @@ class HaLoadBalancerConfiguration {
      */
     @Bean
     @ConditionalOnMissingBean(value = ReactorServiceInstanceLoadBalancer.class, search = SearchStrategy.CURRENT)
-    ReactorServiceInstanceLoadBalancer taskLoadBalancer(Strategies strategies) {
-        return new TaskLoadBalancer(strategies);
+    ReactorServiceInstanceLoadBalancer taskLoadBalancer() {
+        return new TaskLoadBalancer();
     }
 }

@@ -1,8 +1,12 @@
 package org.hatask.internal.dispatch;
 
-import java.util.List;
+import java.util.Objects;
 import org.hatask.internal.cluster.Node;
-import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import reactor.core.publisher.Mono;
 
 /**
  * Chooses the same node for all calls with the same {@code @TaskKey} argument (the key), by {@linkplain Rendezvous
@@ -11,14 +15,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All nodes must compute the same scores on any JVM, so this class uses {@link StrictMath}.
  */
-final class ConsistentHashStrategy implements Strategy {
+final class ConsistentHashStrategy implements ReactorServiceInstanceLoadBalancer {
 
     @Override
-    public Node choose(String task, @Nullable String key, List<Node> candidates) {
-        long hash = Rendezvous.hash(key == null ? "" : key);
-        Node highest = candidates.get(0);
+    public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
+        BalancedCall call = BalancedCall.of(request);
+        long hash = Rendezvous.hash(Objects.requireNonNullElse(call.key(), ""));
+        Node highest = call.nodes().get(0);
         double highestScore = Double.NEGATIVE_INFINITY;
-        for (Node node : candidates) {
+        for (Node node : call.nodes()) {
             double score = score(hash, node);
             // Candidates are ordered by id, so all nodes break a tie in the same way.
             if (score > highestScore) {
@@ -26,26 +31,14 @@ final class ConsistentHashStrategy implements Strategy {
                 highest = node;
             }
         }
-        return highest;
+        return CandidateInstance.response(highest);
     }
 
-    private static double score(long keyHash, Node node) {
+    static double score(long keyHash, Node node) {
         long mixed = Rendezvous.score(keyHash, node.id());
         // Map the top 53 bits to a number strictly between 0 and 1. With the formula below, the chance of a node to
         // have the highest score is proportional to its weight.
         double uniform = ((mixed >>> 11) + 0.5) * 0x1p-53;
         return node.weight() / -StrictMath.log(uniform);
-    }
-
-    @Override
-    public Scores scores(@Nullable String key, List<Node> candidates) {
-        if (key == null) {
-            Scores shares = Scores.shares(candidates, Node::weight);
-            return new Scores("share of the keys; add ?key=… to see which node gets a key", shares.values());
-        }
-        long hash = Rendezvous.hash(key);
-        return new Scores(
-                "hash of key and node; the node with the highest score gets the key",
-                candidates.stream().map(node -> score(hash, node)).toList());
     }
 }

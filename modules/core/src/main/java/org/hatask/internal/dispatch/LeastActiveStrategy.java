@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
-import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import reactor.core.publisher.Mono;
 
 /**
  * Picks two nodes at random and chooses the one with fewer tasks in flight, or the first on a tie. The load of other
@@ -14,25 +18,20 @@ import org.jspecify.annotations.Nullable;
  * @param load returns the estimated number of tasks in flight on a node
  * @param random returns a number from 0 (inclusive) to its argument (exclusive)
  */
-record LeastActiveStrategy(ToDoubleFunction<Node> load, IntUnaryOperator random) implements Strategy {
+record LeastActiveStrategy(ToDoubleFunction<Node> load, IntUnaryOperator random)
+        implements ReactorServiceInstanceLoadBalancer {
 
     @Override
-    public Node choose(String task, @Nullable String key, List<Node> candidates) {
+    public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
+        List<Node> candidates = BalancedCall.of(request).nodes();
         int size = candidates.size();
         if (size == 1) {
-            return candidates.get(0);
+            return CandidateInstance.response(candidates.get(0));
         }
         int first = random.applyAsInt(size);
         int second = (first + 1 + random.applyAsInt(size - 1)) % size;
         Node one = candidates.get(first);
         Node other = candidates.get(second);
-        return load.applyAsDouble(other) < load.applyAsDouble(one) ? other : one;
-    }
-
-    @Override
-    public Scores scores(@Nullable String key, List<Node> candidates) {
-        return new Scores(
-                "tasks in flight; the less loaded of two random nodes is chosen",
-                candidates.stream().map(load::applyAsDouble).toList());
+        return CandidateInstance.response(load.applyAsDouble(other) < load.applyAsDouble(one) ? other : one);
     }
 }

@@ -1,10 +1,13 @@
 package org.hatask.internal.dispatch;
 
-import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Node;
-import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import reactor.core.publisher.Mono;
 
 /**
  * Chooses the calling node unless that node is busy or not a candidate. Otherwise delegates to a fallback strategy.
@@ -12,24 +15,20 @@ import org.jspecify.annotations.Nullable;
  * @param load returns the number of tasks in flight on a node
  * @param busyThreshold the number of tasks in flight at which this node counts as busy
  */
-record LocalFirstStrategy(Predicate<Node> isSelf, ToDoubleFunction<Node> load, int busyThreshold, Strategy fallback)
-        implements Strategy {
+record LocalFirstStrategy(
+        Predicate<Node> isSelf,
+        ToDoubleFunction<Node> load,
+        int busyThreshold,
+        ReactorServiceInstanceLoadBalancer fallback)
+        implements ReactorServiceInstanceLoadBalancer {
 
     @Override
-    public Node choose(String task, @Nullable String key, List<Node> candidates) {
-        for (Node node : candidates) {
-            if (isSelf.test(node)) {
-                return load.applyAsDouble(node) < busyThreshold ? node : fallback.choose(task, key, candidates);
+    public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
+        for (Node node : BalancedCall.of(request).nodes()) {
+            if (isSelf.test(node) && load.applyAsDouble(node) < busyThreshold) {
+                return CandidateInstance.response(node);
             }
         }
-        return fallback.choose(task, key, candidates);
-    }
-
-    @Override
-    public Scores scores(@Nullable String key, List<Node> candidates) {
-        return new Scores(
-                "tasks in flight; this node is chosen while it has fewer than " + busyThreshold
-                        + ", otherwise the less loaded of two random nodes",
-                candidates.stream().map(load::applyAsDouble).toList());
+        return fallback.choose(request);
     }
 }

@@ -7,9 +7,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import org.hatask.Balance;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 
 /**
  * Holds the built-in load balancing strategies. If zones are preferred, a strategy sees only the candidates in this
@@ -19,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class Strategies {
 
     private final Supplier<Node> self;
+    private final NodeLoads loads;
+    private final int localThreads;
     private final boolean preferZone;
-    private final Map<Balance, Strategy> strategies = new EnumMap<>(Balance.class);
+    private final Map<Balance, ReactorServiceInstanceLoadBalancer> strategies = new EnumMap<>(Balance.class);
 
     /**
      * @param self supplies this node
@@ -32,10 +36,15 @@ public final class Strategies {
     public Strategies(
             Supplier<Node> self, NodeLoads loads, int localThreads, boolean preferZone, IntUnaryOperator random) {
         this.self = self;
+        this.loads = loads;
+        this.localThreads = localThreads;
         this.preferZone = preferZone;
-        Strategy leastActive = new LeastActiveStrategy(loads::load, random);
+        ReactorServiceInstanceLoadBalancer leastActive = new LeastActiveStrategy(loads::load, random);
         strategies.put(Balance.ROUND_ROBIN, new RoundRobinStrategy(random));
-        strategies.put(Balance.RANDOM, (task, key, nodes) -> nodes.get(random.applyAsInt(nodes.size())));
+        strategies.put(Balance.RANDOM, request -> {
+            List<Node> nodes = BalancedCall.of(request).nodes();
+            return CandidateInstance.response(nodes.get(random.applyAsInt(nodes.size())));
+        });
         strategies.put(Balance.WEIGHTED, new WeightedStrategy());
         strategies.put(Balance.LEAST_ACTIVE, leastActive);
         strategies.put(Balance.CONSISTENT_HASH, new ConsistentHashStrategy());
@@ -50,7 +59,9 @@ public final class Strategies {
         List<Node> preferredNodes = inZone(balance, candidates);
         return preferredNodes.size() == 1
                 ? preferredNodes.get(0)
-                : strategy(balance).choose(task, key, preferredNodes);
+                : new BalancedCall(task, balance, key, preferredNodes, this)
+                        .chooseWith(strategy(balance))
+                        .orElseThrow();
     }
 
     /** Returns the candidates in the preferred zone, or all candidates if that zone has none. */
@@ -71,13 +82,12 @@ public final class Strategies {
     /** Returns the current scores of the candidates, for the explain endpoint. */
     Ranking rank(Balance balance, @Nullable String key, List<Node> candidates) {
         List<Node> preferredNodes = inZone(balance, candidates);
-        Strategy.Scores scores = strategy(balance).scores(key, preferredNodes);
+        Scores scores = scores(balance, key, preferredNodes);
         List<Ranking.Rank> ranks = new ArrayList<>();
         for (Node node : candidates) {
-            int index = preferredNodes.indexOf(node);
             ranks.add(
-                    index >= 0
-                            ? new Ranking.Rank(node, scores.values().get(index), null)
+                    preferredNodes.contains(node)
+                            ? new Ranking.Rank(node, scores.byNode().applyAsDouble(node), null)
                             : new Ranking.Rank(
                                     node,
                                     null,
@@ -86,8 +96,32 @@ public final class Strategies {
         return new Ranking(balance.name().toLowerCase(Locale.ROOT).replace('_', '-'), scores.meaning(), ranks);
     }
 
-    private Strategy strategy(Balance balance) {
-        Strategy strategy = strategies.get(balance);
+    private record Scores(String meaning, ToDoubleFunction<Node> byNode) {}
+
+    private Scores scores(Balance balance, @Nullable String key, List<Node> nodes) {
+        double totalWeight = nodes.stream().mapToDouble(Node::weight).sum();
+        ToDoubleFunction<Node> weightedShare = node -> node.weight() / totalWeight;
+        return switch (balance) {
+            case DEFAULT, ROUND_ROBIN, RANDOM -> new Scores("share of the calls", node -> 1.0 / nodes.size());
+            case WEIGHTED -> new Scores("share of the calls", weightedShare);
+            case LEAST_ACTIVE ->
+                new Scores("tasks in flight; the less loaded of two random nodes is chosen", loads::load);
+            case LOCAL_FIRST ->
+                new Scores(
+                        "tasks in flight; this node is chosen while it has fewer than " + localThreads
+                                + ", otherwise the less loaded of two random nodes",
+                        loads::load);
+            case CONSISTENT_HASH ->
+                key == null
+                        ? new Scores("share of the keys; add ?key=… to see which node gets a key", weightedShare)
+                        : new Scores(
+                                "hash of key and node; the node with the highest score gets the key",
+                                node -> ConsistentHashStrategy.score(Rendezvous.hash(key), node));
+        };
+    }
+
+    private ReactorServiceInstanceLoadBalancer strategy(Balance balance) {
+        ReactorServiceInstanceLoadBalancer strategy = strategies.get(balance);
         if (strategy == null) {
             throw new IllegalArgumentException(balance + " is not a strategy");
         }

@@ -10,7 +10,7 @@ import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBal
 import reactor.core.publisher.Mono;
 
 /** Provides the built-in strategies to Spring Cloud LoadBalancer, unless the application defines its own strategy. */
-public record TaskLoadBalancer(Strategies strategies) implements ReactorServiceInstanceLoadBalancer {
+public final class TaskLoadBalancer implements ReactorServiceInstanceLoadBalancer {
 
     @Override
     public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {

@@ -7,25 +7,27 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.cluster.Node;
-import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import reactor.core.publisher.Mono;
 
 /**
  * Implements the smooth weighted round robin of nginx. Before every choice, each candidate gains its weight as credit.
  * The candidate with the most credit is chosen, and loses the sum of all weights. The credits of a task are guarded by
  * the monitor of their map.
  */
-final class WeightedStrategy implements Strategy {
+final class WeightedStrategy implements ReactorServiceInstanceLoadBalancer {
 
     private final Map<String, Map<String, Long>> creditsByTask = new ConcurrentHashMap<>();
 
     @Override
-    public Node choose(String task, @Nullable String key, List<Node> candidates) {
-        Map<String, Long> credits = creditsByTask.get(task);
-        if (credits == null) {
-            credits = creditsByTask.computeIfAbsent(task, name -> new HashMap<>());
-        }
+    public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
+        BalancedCall call = BalancedCall.of(request);
+        Map<String, Long> credits = creditsByTask.computeIfAbsent(call.taskName(), name -> new HashMap<>());
         synchronized (credits) {
-            return choose(credits, candidates);
+            return CandidateInstance.response(choose(credits, call.nodes()));
         }
     }
 
@@ -49,10 +51,5 @@ final class WeightedStrategy implements Strategy {
             credits.keySet().retainAll(present);
         }
         return chosen;
-    }
-
-    @Override
-    public Scores scores(@Nullable String key, List<Node> candidates) {
-        return Scores.shares(candidates, Node::weight);
     }
 }
