@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Arguments are copied for every call, so this exception also occurs when the task would have run on the calling node.
  *
  * <p>A value is also rejected if deserializing it would be too expensive: a number with more than 1,000 digits or an exponent beyond
- * 10,000, a {@code Pattern} with more than 5,000 characters or {@code CANON_EQ}, or set elements and map keys whose {@code hashCode},
- * {@code equals} or {@code compareTo} would visit more than 20 million objects.
+ * 10,000, a {@code Pattern} with more than 5,000 characters or {@code CANON_EQ}, a set element or map key with more than 5 million
+ * objects in its collections and records, or a set or map in which many thousands of keys have the same hash code.
  */
 public class TaskArgumentException extends TaskException {
 

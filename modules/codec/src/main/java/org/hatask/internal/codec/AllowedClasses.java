@@ -133,6 +133,19 @@ final class AllowedClasses {
                 && !type.getName().startsWith("org.hatask.");
     }
 
+    /** Returns whether the class is a library's exception, or a data class that is allowed in every application. */
+    boolean isLibraryData(Class<?> type) {
+        return switch (category(type)) {
+            case APPLICATION -> false;
+            case JDK, LIBRARY_VALUE, LIBRARY_VALUE_OF_SIGNATURE -> true;
+            default ->
+                isThrowable(type)
+                        || isProblemDetail(type)
+                        || LIBRARY_PAGES.contains(type.getName())
+                        || JsonNodeShape.findNodeClass(type) != null;
+        };
+    }
+
     /** Throws unless a value at this position may have this class. */
     void require(ValuePosition position, Class<?> type, boolean restricted) throws ValueCodecException {
         Class<?> declared = innermostElementType(position.declared().raw());

@@ -69,7 +69,7 @@ final class ContainerShape extends Shape {
     void write(StateWriter out, Object value) throws IOException {
         if (DecodingBudget.hashesOrComparesKeys(value)) {
             Collection<?> keys = value instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) value;
-            out.addReadCost(budget -> budget.chargeAllKeys(value, isSorted ? comparator(value) : null, keys.toArray()));
+            out.addReadCost(budget -> budget.chargeAllKeys(value, keys.toArray()));
         }
         out.startArray();
         if (isSorted) {
@@ -137,16 +137,14 @@ final class ContainerShape extends Shape {
         }
         boolean comparesItems = isSorted || container instanceof Set || container instanceof Map;
         StateReader.Items items = in.readItems(comparesItems, positions);
-        Comparator<Object> comparator = order;
-        return in.fillWhenResolved(container, items, () -> fill(in, container, comparator, items.parts()));
+        return in.fillWhenResolved(container, items, () -> fill(in, container, items.parts()));
     }
 
     @SuppressWarnings("unchecked")
-    private void fill(StateReader in, Object container, @Nullable Comparator<?> order, @Nullable Object[] items)
-            throws IOException {
+    private void fill(StateReader in, Object container, @Nullable Object[] items) throws IOException {
         try {
             if (container instanceof Map<?, ?> map) {
-                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, order, JdkContainers.keys(items));
+                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, JdkContainers.keys(items));
                 for (int i = 0; i + 1 < items.length; i += 2) {
                     keys.add(i / 2);
                     ((Map<@Nullable Object, @Nullable Object>) map).put(items[i], items[i + 1]);
@@ -155,7 +153,7 @@ final class ContainerShape extends Shape {
                 // Each single add would copy the list.
                 ((Collection<@Nullable Object>) list).addAll(Arrays.asList(items));
             } else {
-                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, order, items);
+                DecodingBudget.KeyCharger keys = in.budget().keyCharger(container, items);
                 for (int i = 0; i < items.length; i++) {
                     keys.add(i);
                     ((Collection<@Nullable Object>) container).add(items[i]);

@@ -111,14 +111,13 @@ final class JdkContainers {
                 List.of(0, 1).subList(0, 1));
         addAliases(
                 addComposite("java.util.Set.of", Set.of(), JdkContainers::setOf, (budget, items) -> {
-                    budget.chargeAllKeys(
-                            items.length > MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), null, items);
+                    budget.chargeAllKeys(items.length > MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), items);
                 }),
                 Set.of(0));
         addAliases(
                 addComposite("java.util.Map.of", Map.of(), JdkContainers::mapOf, (budget, items) -> {
                     budget.chargeAllKeys(
-                            items.length > 2 * MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), null, keys(items));
+                            items.length > 2 * MAX_LINEAR_PROBING_SIZE ? new HashSet<>() : Set.of(), keys(items));
                 }),
                 Map.of(0, 0));
         add(EnumSet.class, EnumSet.class.getName(), EnumContainers::set);

@@ -182,7 +182,7 @@ final class JdkValues {
                         BitSet.class,
                         bits -> new Object[] {bits.toByteArray()},
                         parts -> BitSet.valueOf(JdkValues.<byte[]>get(parts, 0)),
-                        (budget, parts) -> budget.chargeCopy(parts[0]),
+                        (budget, parts) -> budget.charge(JdkValues.<byte[]>get(parts, 0).length),
                         shapes.position(byte[].class))));
         composite(
                 Pattern.class,

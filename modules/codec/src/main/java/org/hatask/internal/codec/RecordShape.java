@@ -22,8 +22,6 @@ final class RecordShape extends Shape {
     private final @Nullable Object[] defaults;
 
     private final boolean hasIdentity;
-    /** Whether the constructor may copy collections or arrays, which counts against the {@link DecodingBudget}. */
-    private final boolean copiesComponents;
 
     RecordShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
         super(type.raw().getName(), type.raw());
@@ -40,7 +38,6 @@ final class RecordShape extends Shape {
         this.constructor.setAccessible(true);
         // Sharing of an immutable, non-recursive record is not observable, so the record is written in full each time.
         this.hasIdentity = !Immutability.isImmutableTree(type);
-        this.copiesComponents = hasIdentity && ObjectMethod.copiesComponents(type.raw());
     }
 
     private static @Nullable Object defaultValue(Class<?> type) {
@@ -69,13 +66,6 @@ final class RecordShape extends Shape {
 
     @Override
     void write(StateWriter out, Object value) throws IOException {
-        if (copiesComponents) {
-            out.addReadCost(budget -> {
-                for (StateField field : fields) {
-                    budget.chargeCopy(field.get(value));
-                }
-            });
-        }
         StateField.writeAll(out, fields, value);
     }
 
@@ -87,13 +77,10 @@ final class RecordShape extends Shape {
                 values[index] = value;
             }
         });
-        return in.assemble(number, new StateReader.Items(values, null), parts -> instantiate(in.budget(), parts));
+        return in.assemble(number, new StateReader.Items(values, null), this::instantiate);
     }
 
-    private Object instantiate(DecodingBudget budget, @Nullable Object[] values) throws ValueCodecException {
-        for (int i = 0; copiesComponents && i < values.length; i++) {
-            budget.chargeCopy(values[i]);
-        }
+    private Object instantiate(@Nullable Object[] values) throws ValueCodecException {
         try {
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {

@@ -235,11 +235,7 @@ public final class StateFormat {
          */
         private boolean isAcceptable(Output output, ExceptionWritePlan plan) throws ValueCodecException {
             List<Throwable> errors = output.writer().errors();
-            boolean computesMessage = false;
-            for (Throwable error : errors) {
-                computesMessage |=
-                        ObjectMethod.PRINT.fieldUsage(error.getClass()).isOverridden();
-            }
+            boolean computesMessage = errors.stream().anyMatch(ExpandedSize::computesMessage);
             if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.json().length)) {
                 return true;
             }

@@ -130,13 +130,11 @@ final class ThrowableShape extends Shape {
             throw in.typeMismatch(type().getName());
         }
         @Nullable Object[] arguments = readArray(in, parameterPositions);
-        long characters = 0;
         for (Object argument : arguments) {
             // The constructor may copy or print the argument.
-            characters += in.budget().chargePrint(argument instanceof Throwable ? null : argument);
+            in.budget().chargePrint(argument instanceof Throwable ? null : argument);
         }
         Throwable error = (Throwable) constructor.newInstance(arguments);
-        in.budget().recordMessageLength(error, characters);
         in.errors().set(errorIndex, error);
         boolean hasNext = false;
         in.openObject(number, error);

@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
@@ -40,36 +39,19 @@ class BoundedDecodingTest {
 
     record Tree(Tree left, Tree right) {}
 
-    record Copying(List<Object> items) {
-        Copying {
-            items = new ArrayList<>(items);
-        }
-    }
-
-    /** Has methods as Lombok generates them. */
-    static class Data implements Comparable<Data> {
-        Object left;
-        Object right;
-
-        Object getLeft() {
-            return left;
-        }
-
+    record Person(int id, Set<Person> friends) {
         @Override
         public int hashCode() {
-            return Objects.hash(getLeft(), right);
+            return id;
         }
 
         @Override
         public boolean equals(Object other) {
-            return other instanceof Data that && Objects.equals(left, that.left) && Objects.equals(right, that.right);
-        }
-
-        @Override
-        public int compareTo(Data other) {
-            return Integer.compare(hashCode(), other.hashCode());
+            return other instanceof Person that && id == that.id;
         }
     }
+
+    static class Items extends ArrayList<Object> {}
 
     enum ByText implements Comparator<Object> {
         ORDER;
@@ -93,12 +75,19 @@ class BoundedDecodingTest {
 
         @Override
         public int hashCode() {
-            return constantHash ? 1 : id.hashCode();
+            return Keys.hash(this);
         }
 
         @Override
         public boolean equals(Object other) {
             return other instanceof Entity that && id.equals(that.id);
+        }
+    }
+
+    /** Keeps the code of a hash function outside the entity's class. */
+    static class Keys {
+        static int hash(Entity entity) {
+            return entity.constantHash ? 1 : entity.id.hashCode();
         }
     }
 
@@ -148,8 +137,19 @@ class BoundedDecodingTest {
                 named("shared lists in Set.of", jdk("Set.of", lists(3) + ",1,2")),
                 named("shared lists in Map.of", jdk("Map.of", lists(3) + ",1,2,3")),
                 named("shared records", jdk("HashSet", objects(3, Pair.class))),
-                named("shared objects", jdk("HashSet", objects(3, Data.class))),
-                named("natural order", jdk("TreeSet", "null," + objects(3, Data.class))),
+                named("shared lists in a record", jdk("HashSet", type + "Pair','left':" + lists(4) + "}")),
+                named(
+                        "shared lists in a subclass of a list",
+                        jdk("HashSet", type + "Items','.items':[" + lists(5) + "]}")),
+                named("shared lists in an Optional", jdk("HashSet", jdk("Optional", lists(5)))),
+                named("shared lists in an entry", jdk("HashSet", jdk("AbstractMap$SimpleEntry", "1," + lists(5)))),
+                named(
+                        "many keys that share a list",
+                        "[[" + times(100_000, i -> "1") + "],"
+                                + jdk("HashSet", times(10_000, i -> "[" + i + ",{'.ref':2}]")) + "]"),
+                named(
+                        "equal slots in Set.of",
+                        "[" + times(100, set -> jdk("Set.of", times(1000, i -> "" + 2000 * i))) + "]"),
                 named("comparator", jdk("TreeSet", type + "ByText','.value':'ORDER'}," + lists(4))),
                 named("equal hash codes", jdk("HashSet", colliding)),
                 named(
@@ -172,10 +172,6 @@ class BoundedDecodingTest {
                         "copies of a shared array",
                         "[{'.type':'[B','.value':['" + "////".repeat(100_000) + "']},"
                                 + times(10_000, i -> jdk("BitSet", "{'.ref':2}")) + "]"),
-                named(
-                        "copies of a shared list",
-                        "[[" + times(100_000, i -> "1") + "],"
-                                + times(10_000, i -> type + "Copying','items':{'.ref':2}}") + "]"),
                 named(
                         "a shared string",
                         type + "Pair','unknown':{'.type':'java.lang.String','.value':'x'},'left':{'.ref':2}}"),
@@ -278,6 +274,16 @@ class BoundedDecodingTest {
         all.forEach(entity -> entity.related.addAll(all));
 
         assertThat(((Entity) copy(all.get(0))).related).hasSize(200).allMatch(each -> each.related.size() == 200);
+    }
+
+    @Test
+    void recordsWithTheirOwnHashCodeMayReferToEachOther() {
+        List<Person> all = IntStream.range(0, 30)
+                .mapToObj(i -> new Person(i, new HashSet<>()))
+                .toList();
+        all.forEach(person -> person.friends().addAll(all));
+
+        assertThat(((Person) copy(all.get(0))).friends().size()).isEqualTo(30);
     }
 
     @Test
