@@ -36,11 +36,12 @@ final class ExpandedSize {
 
     private static final int CHARACTERS_PER_STEP = 16;
 
-    /** Bean Validation neither hashes nor prints the validated objects, which all violations of one check share. */
+    /** Bean Validation neither hashes nor prints the validated objects, or the reference from a node back to its path. */
     private static final Set<String> IGNORED_FIELDS = Set.of(
             "org.hibernate.validator.internal.engine.ConstraintViolationImpl.leafBeanInstance",
             "org.hibernate.validator.internal.engine.ConstraintViolationImpl.rootBean",
             "org.hibernate.validator.internal.engine.ConstraintViolationImpl.value",
+            "org.hibernate.validator.internal.engine.path.MaterializedNode.nodes",
             "org.hibernate.validator.internal.engine.path.MaterializedNode.value",
             "org.hibernate.validator.internal.engine.path.NodeImpl.value");
 
