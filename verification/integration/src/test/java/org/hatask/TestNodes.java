@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,6 +21,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.support.TestZooKeeper;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.Banner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -63,11 +65,12 @@ public final class TestNodes implements AutoCloseable {
     private final List<String> properties;
     private final TestingServer zooKeeper;
     private final Map<String, ConfigurableApplicationContext> nodes = new LinkedHashMap<>();
+    private boolean hasTaskDatabase;
 
     /** @param properties applied to every node */
     public TestNodes(Class<?> application, String... properties) throws Exception {
         this.application = application;
-        this.properties = List.of(properties);
+        this.properties = new ArrayList<>(List.of(properties));
         // A tick of 200 ms makes leases quick. The session timeout stays normal, because a busy machine stalls for
         // seconds.
         this.zooKeeper = TestZooKeeper.start(200);
@@ -98,6 +101,27 @@ public final class TestNodes implements AutoCloseable {
                 .forEach(((BeanDefinitionRegistry) beans)::removeBeanDefinition);
     }
 
+    /**
+     * Makes the nodes store their tasks in a new H2 database. Call this method before the first node starts. A node has
+     * two slots for each task, unless the test sets {@code ha.durable.concurrency}.
+     */
+    public TestNodes withTasksInH2() {
+        hasTaskDatabase = true;
+        properties.addAll(List.of(
+                "ha.task-store.type=jdbc",
+                "ha.task-store.data-source=taskDatabase",
+                "spring.datasource.name=" + UUID.randomUUID()));
+        return this;
+    }
+
+    private void registerTaskDatabase(ConfigurableApplicationContext context) {
+        if (hasTaskDatabase) {
+            RootBeanDefinition definition = new RootBeanDefinition(FlakyDatabase.class);
+            definition.setDefaultCandidate(false); // Otherwise Spring Boot starts JPA, which is slow.
+            ((BeanDefinitionRegistry) context).registerBeanDefinition("taskDatabase", definition);
+        }
+    }
+
     public TestingServer zooKeeper() {
         return zooKeeper;
     }
@@ -121,8 +145,10 @@ public final class TestNodes implements AutoCloseable {
                 "logging.level.org.apache.curator=ERROR"));
         all.addAll(properties);
         all.addAll(List.of(moreProperties));
-        ConfigurableApplicationContext context =
-                application(other).properties(all.toArray(String[]::new)).run();
+        ConfigurableApplicationContext context = application(other)
+                .initializers(this::registerTaskDatabase)
+                .properties(all.toArray(String[]::new))
+                .run();
         nodes.put(id, context);
         return context;
     }

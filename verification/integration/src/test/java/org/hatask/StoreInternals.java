@@ -1,0 +1,78 @@
+package org.hatask;
+
+import static org.awaitility.Awaitility.await;
+
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.hatask.FlakyDatabase.Operation;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.spi.BatchChange;
+import org.hatask.spi.LimitOverride;
+import org.hatask.spi.TaskStore;
+import org.springframework.context.ApplicationContext;
+
+/** Gives behaviour tests the few facts and actions that neither the public API nor the endpoint offers. */
+final class StoreInternals {
+
+    /** The logger that reports tasks that no node can execute. */
+    static final String BACKLOG_LOGGER = "org.hatask.internal.durable.BacklogMonitor";
+
+    private StoreInternals() {}
+
+    /** Returns whether the node claims tasks without any override of a limit. */
+    static boolean appliesDeclaredLimits(ApplicationContext node) {
+        return node.getBean(TaskManager.class).limits().overrides().isEmpty();
+    }
+
+    /** Stores an override as an earlier version has left it. The endpoint refuses a limit that no node declares. */
+    static void overrideUndeclaredLimit(ApplicationContext node, String name, int concurrency) {
+        node.getBean(TaskManager.class).limits().override(name, new LimitOverride(concurrency, null));
+    }
+
+    /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
+    static void endLease(ApplicationContext survivor, HaNode lost) {
+        TaskStore store = survivor.getBean(TaskStore.class);
+        store.workers().stream()
+                .filter(worker -> worker.startsWith(lost.incarnation() + "."))
+                .forEach(store::release);
+    }
+
+    /** Deletes the first stored children of the only batch that is staging. */
+    static void loseStagedChildren(ApplicationContext node) {
+        TaskStore store = node.getBean(TaskStore.class);
+        await().until(() -> store.changeBatch(BatchChange.of(
+                        store.listBatches(Set.of(BatchState.STAGING), null, 1).get(0))
+                .withDeletedChunks(Set.of(0))));
+    }
+
+    /**
+     * Returns the operation of the task store that the current thread executes, if any. Reads the stack, because different
+     * operations send the same SQL.
+     */
+    static Optional<Operation> currentOperation() {
+        List<StackFrame> frames = StackWalker.getInstance().walk(Stream::toList);
+        if (frames.stream().anyMatch(frame -> frame.getMethodName().equals("replacementStep"))) {
+            return Optional.of(Operation.CHECK_START);
+        }
+        return frames.stream()
+                .filter(frame -> frame.getClassName().equals(JdbcTaskStore.class.getName()))
+                .reduce((inner, outer) -> outer)
+                .map(frame -> operationOf(frame.getMethodName()));
+    }
+
+    private static Operation operationOf(String storeMethod) {
+        return switch (storeMethod) {
+            case "claim" -> Operation.CLAIM;
+            case "replace" -> Operation.CHANGE_TASK;
+            case "renew" -> Operation.RENEW_LEASE;
+            case "summaries" -> Operation.POLL_RESULTS;
+            case "outdated" -> Operation.EXPIRE_TASKS;
+            case "prune", "runMaintenance", "waiting" -> Operation.HOUSEKEEPING;
+            default -> Operation.OTHER;
+        };
+    }
+}
