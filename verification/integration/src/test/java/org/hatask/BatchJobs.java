@@ -2,13 +2,16 @@ package org.hatask;
 
 import static org.hatask.Delivery.DURABLE;
 
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -24,6 +27,9 @@ class BatchJobs {
             return BatchResult.of(null, 1, parts).results(Integer.class).toList();
         }
     }
+
+    /** The ids of a batch and of its children. */
+    record Submitted(String id, List<String> children) {}
 
     interface Script {
         void run(HaTasks tasks, TaskContext context) throws Exception;
@@ -53,13 +59,34 @@ class BatchJobs {
         List.of(STARTED, CLOSED, RUNS, BROKEN).forEach(Collection::clear);
     }
 
-    static void submitParts(HaTasks tasks, int... numbers) {
-        IntStream.of(numbers).forEach(number -> tasks.submit("part", number, ""));
+    /** Submits a batch that ends with {@link #close}. The supplier submits the children and returns their ids. */
+    static Submitted submitBatch(HaTasks tasks, Supplier<List<String>> submissions) {
+        List<String> children = new ArrayList<>();
+        String id = tasks.batch("close", () -> children.addAll(submissions.get()));
+        return new Submitted(id, children);
+    }
+
+    /** Submits a part that does not become due during a test, and returns its id. */
+    static String submitDelayedPart(HaTasks tasks, int number) {
+        return tasks.prepare("part", number, "")
+                .startAfter(Duration.ofDays(100))
+                .submit()
+                .id();
+    }
+
+    /** Returns the ids of the parts. */
+    static List<String> submitParts(HaTasks tasks, int... numbers) {
+        return IntStream.of(numbers)
+                .mapToObj(number -> tasks.submit("part", number, "").id())
+                .toList();
     }
 
     /** Submits parts that are so large that two of them fill a chunk. */
-    static void submitLargeParts(HaTasks tasks, int... numbers) {
-        IntStream.of(numbers).forEach(number -> tasks.submit("part", number, "x".repeat(130_000)));
+    static List<String> submitLargeParts(HaTasks tasks, int... numbers) {
+        return IntStream.of(numbers)
+                .mapToObj(number ->
+                        tasks.submit("part", number, "x".repeat(130_000)).id())
+                .toList();
     }
 
     @HaTask(name = "parent", delivery = DURABLE, then = "close", retry = @Retry(maxAttempts = 2, delay = "1ms"))

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.BatchJobs.BROKEN;
 import static org.hatask.BatchJobs.CLOSED;
 import static org.hatask.BatchJobs.STARTED;
+import static org.hatask.BatchJobs.submitBatch;
+import static org.hatask.BatchJobs.submitDelayedPart;
 import static org.hatask.BatchJobs.submitLargeParts;
 import static org.hatask.BatchJobs.submitParts;
 
@@ -16,13 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.Batches;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.BatchIds;
+import org.hatask.BatchJobs.Submitted;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -31,6 +32,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests batches on two nodes with default settings. */
+@TasksInH2
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, BatchJobs.class, BatchJobs.Added.class})
@@ -43,14 +45,12 @@ class BatchesTest {
 
     final HaTestCluster cluster;
     final HaTasks tasks;
-    final TaskManager manager;
-    final Batches batches;
+    final TaskOperator operator;
 
     BatchesTest(HaTestCluster cluster) {
         this.cluster = cluster;
         tasks = cluster.node("n1").bean(HaTasks.class);
-        manager = cluster.node("n2").bean(TaskManager.class);
-        batches = manager.batches();
+        operator = TaskOperator.at(cluster.node("n2"));
     }
 
     /** Returns the properties with which another node joins the task store of the cluster. */
@@ -58,6 +58,7 @@ class BatchesTest {
         return List.of();
     }
 
+    @BeforeEach
     @AfterEach
     void reset() {
         BatchJobs.reset();
@@ -98,10 +99,8 @@ class BatchesTest {
             assertThat(part.arguments()).containsExactly(2, "");
             assertThat(part.error()).contains("broken 2");
         });
-        assertThat(manager.find(awaitState(batch.id(), BatchState.SUCCEEDED).thenId())
-                        .orElseThrow()
-                        .flow()
-                        .priority())
+        String then = awaitState(batch.id(), BatchState.SUCCEEDED).thenId();
+        assertThat(operator.detail("durable", then).at("/task/priority").asInt())
                 .isEqualTo(1000);
     }
 
@@ -138,7 +137,7 @@ class BatchesTest {
         assertThat(STARTED).isEmpty();
 
         BatchJobs.script = (own, context) -> submitParts(own, 3);
-        manager.retry(parent.id());
+        operator.retry(parent.id());
 
         awaitState(id, BatchState.SUCCEEDED);
         assertThat(CLOSED).singleElement().extracting(BatchJobs.Closed::results).isEqualTo(List.of(1, 2, 3));
@@ -228,14 +227,12 @@ class BatchesTest {
                         Stream.concat(storeProperties().stream(), Stream.of("added=true"))
                                 .toArray(String[]::new))
                 .bean(HaTasks.class);
-        String id = newer.batch("close", () -> {
-            newer.submit("added");
-            newer.prepare("part", 1, "").startAfter(Duration.ofDays(100)).submit();
-        });
+        Submitted batch = submitBatch(newer, () -> List.of(newer.submit("added").id(), submitDelayedPart(newer, 1)));
+        String id = batch.id();
         eventually(() -> tasks.findBatch(id).orElseThrow().succeeded() == 1);
 
         cluster.stop("n3");
-        tasks.cancel(BatchIds.child(id, 1));
+        tasks.cancel(batch.children().get(1));
 
         awaitState(id, BatchState.SUCCEEDED);
         BatchJobs.Closed closed = CLOSED.get(0);
@@ -284,7 +281,7 @@ class BatchesTest {
         assertThat(CLOSED.get(0).parts().get(0).error()).contains("broken -1");
 
         BROKEN.clear();
-        batches.retryFailed(id);
+        operator.retryBatch(id);
 
         eventually(() -> CLOSED.size() == 2);
         assertThat(CLOSED.get(1).results()).containsExactly(30, 5);
@@ -298,7 +295,7 @@ class BatchesTest {
         awaitState(id, BatchState.FAILED);
 
         BROKEN.clear();
-        batches.retryFailed(id);
+        operator.retryBatch(id);
 
         eventually(() -> CLOSED.stream().anyMatch(closed -> closed.batch().allSucceeded()));
         assertThat(CLOSED).extracting(closed -> closed.batch().round()).containsExactly(1, 2);
@@ -309,11 +306,12 @@ class BatchesTest {
         BROKEN.addAll(List.of(10, 6));
         String nested = tasks.batch("close", () -> tasks.submit("group", 10, 20));
         String chain = tasks.batch("double", () -> submitParts(tasks, 3));
-        String dismissed = tasks.batch("close", () -> tasks.submit("group", 10, 1));
-        List.of(nested, chain, dismissed).forEach(id -> awaitState(id, BatchState.SUCCEEDED));
+        Submitted dismissed =
+                submitBatch(tasks, () -> List.of(tasks.submit("group", 10, 1).id()));
+        List.of(nested, chain, dismissed.id()).forEach(id -> awaitState(id, BatchState.SUCCEEDED));
         String inner =
-                tasks.findBatch(BatchIds.child(dismissed, 0)).orElseThrow().id();
-        manager.dismiss(BatchIds.child(inner, 0));
+                tasks.findBatch(dismissed.children().get(0)).orElseThrow().id();
+        operator.dismiss(operator.detail("batches", inner).at("/failures/0/id").asText());
 
         cluster.moveClock(Duration.ofDays(8));
         await().atMost(LONG).pollInterval(Duration.ofSeconds(1)).until(() -> {
@@ -322,8 +320,8 @@ class BatchesTest {
         });
 
         BatchJobs.reset();
-        assertThat(batches.retryFailed(nested)).isPresent();
-        assertThat(batches.retryFailed(chain)).isPresent();
+        operator.retryBatch(nested);
+        operator.retryBatch(chain);
         eventually(() -> CLOSED.size() == 2);
         assertThat(CLOSED).extracting(BatchJobs.Closed::results).containsExactlyInAnyOrder(List.of(30), List.of(6));
     }
@@ -331,13 +329,15 @@ class BatchesTest {
     @Test
     void retryingAnOuterBatchReachesARunningInnerBatch() {
         BROKEN.add(10);
-        String id = tasks.batch("close", () -> tasks.submit("group", 10, -2));
-        eventually(() -> tasks.findBatch(BatchIds.child(id, 0))
+        Submitted batch =
+                submitBatch(tasks, () -> List.of(tasks.submit("group", 10, -2).id()));
+        String id = batch.id();
+        eventually(() -> tasks.findBatch(batch.children().get(0))
                 .filter(inner -> inner.failed() == 1)
                 .isPresent());
 
         BROKEN.clear();
-        batches.retryFailed(id);
+        operator.retryBatch(id);
         eventually(() -> STARTED.size() == 3);
         BatchJobs.gate.complete(null);
 
@@ -352,9 +352,9 @@ class BatchesTest {
         awaitState(id, BatchState.SUCCEEDED);
 
         BROKEN.clear();
-        assertThat(manager.retry(CLOSED.get(0).parts().get(0).id())).isPresent();
+        operator.retry(CLOSED.get(0).parts().get(0).id());
         assertThat(awaitState(id, BatchState.SUCCEEDED).failed()).isEqualTo(1);
-        batches.retryFailed(id);
+        operator.retryBatch(id);
 
         eventually(() -> CLOSED.size() == 3);
         assertThat(CLOSED).extracting(closed -> closed.batch().round()).containsExactly(1, 2, 3);
@@ -368,7 +368,7 @@ class BatchesTest {
         awaitState(id, BatchState.FAILED);
 
         BROKEN.clear();
-        batches.retryFailed(id);
+        operator.retryBatch(id);
 
         assertThat(awaitState(id, BatchState.SUCCEEDED).round()).isEqualTo(1);
         assertThat(STARTED).containsExactly(1);
@@ -383,38 +383,38 @@ class BatchesTest {
         });
         eventually(() -> STARTED.size() == 3);
 
-        batches.cancel(id);
+        operator.command("batches", "cancel", "id=" + id);
 
         assertThat(awaitState(id, BatchState.CANCELLED))
                 .extracting(BatchStatus::cancelled, BatchStatus::round)
                 .containsExactly(3L, 0);
-        assertThatThrownBy(() -> batches.retryFailed(id)).hasMessageContaining("CANCELLED");
+        TaskOperator.Response refused = operator.tryCommand("batches", "retry", "id=" + id);
+        assertThat(refused.status()).isEqualTo(409);
+        assertThat(refused.body().get("message").asText()).contains("CANCELLED");
     }
 
     @Test
     void aBatchIsDeletedWithItsTasksOnlyWhenNothingIsOpenOrUnresolved() {
         BROKEN.add(2);
-        String done = tasks.batch("close", () -> submitLargeParts(tasks, 1, 3, 4));
-        String failed = tasks.batch("close", () -> submitParts(tasks, 1, 2));
-        String open = tasks.batch("close", () -> {
-            submitParts(tasks, 1);
-            tasks.prepare("part", 5, "").startAfter(Duration.ofDays(100)).submit();
-        });
-        String then = awaitState(done, BatchState.SUCCEEDED).thenId();
-        awaitState(failed, BatchState.SUCCEEDED);
-        eventually(() -> tasks.findBatch(open).orElseThrow().succeeded() == 1);
+        Submitted done = submitBatch(tasks, () -> submitLargeParts(tasks, 1, 3, 4));
+        Submitted failed = submitBatch(tasks, () -> submitParts(tasks, 1, 2));
+        Submitted open =
+                submitBatch(tasks, () -> List.of(tasks.submit("part", 1, "").id(), submitDelayedPart(tasks, 5)));
+        String then = awaitState(done.id(), BatchState.SUCCEEDED).thenId();
+        awaitState(failed.id(), BatchState.SUCCEEDED);
+        eventually(() -> tasks.findBatch(open.id()).orElseThrow().succeeded() == 1);
 
         cluster.moveClock(Duration.ofDays(8));
 
-        eventually(() -> tasks.findBatch(done).isEmpty());
-        assertThat(tasks.find(BatchIds.child(done, 2))).isEmpty();
+        eventually(() -> tasks.findBatch(done.id()).isEmpty());
+        assertThat(tasks.find(done.children().get(2))).isEmpty();
         assertThat(tasks.find(then)).isEmpty();
-        assertThat(tasks.find(BatchIds.child(failed, 0))).isPresent();
-        assertThat(tasks.find(BatchIds.child(open, 0))).isPresent();
+        assertThat(tasks.find(failed.children().get(0))).isPresent();
+        assertThat(tasks.find(open.children().get(0))).isPresent();
 
-        manager.dismiss(BatchIds.child(failed, 1));
+        operator.dismiss(failed.children().get(1));
         cluster.moveClock(Duration.ofDays(1));
-        eventually(() -> tasks.findBatch(failed).isEmpty());
+        eventually(() -> tasks.findBatch(failed.id()).isEmpty());
     }
 
     @Test
@@ -428,7 +428,7 @@ class BatchesTest {
         assertThat(awaitState(id, BatchState.SUCCEEDED).succeeded()).isEqualTo(10_998);
 
         BROKEN.clear();
-        batches.retryFailed(id);
+        operator.retryBatch(id);
 
         eventually(
                 () -> !CLOSED.isEmpty() && CLOSED.get(CLOSED.size() - 1).batch().allSucceeded());

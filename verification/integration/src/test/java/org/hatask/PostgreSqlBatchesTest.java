@@ -74,7 +74,9 @@ class PostgreSqlBatchesTest extends BatchesTest {
 
         assertThat(run((own, context) -> readOnly.executeWithoutResult(status -> {
                     submitLargeParts(own, 1, 2, 3);
-                    assertThat(batches.findByParent(context.taskId())
+                    assertThat(cluster.node("n2")
+                                    .bean(HaTasks.class)
+                                    .findBatch(context.taskId())
                                     .orElseThrow()
                                     .total())
                             .isEqualTo(2);
