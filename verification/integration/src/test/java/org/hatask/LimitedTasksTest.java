@@ -7,16 +7,12 @@ import static org.hatask.LimitedTasks.MOST_RUNNING;
 import static org.hatask.LimitedTasks.STARTS;
 import static org.hatask.LimitedTasks.gate;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
-import org.hatask.internal.durable.BulkChange;
-import org.hatask.internal.durable.TaskFilter;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskFlow;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -25,6 +21,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests limits, order and priorities on two nodes with default settings. */
+@TasksInH2
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, LimitedTasks.class})
@@ -36,10 +33,12 @@ class LimitedTasksTest {
 
     final HaTestCluster cluster;
     final HaTasks tasks;
+    final TaskOperator operator;
 
     LimitedTasksTest(HaTestCluster cluster) {
         this.cluster = cluster;
         tasks = cluster.node("n1").bean(HaTasks.class);
+        operator = TaskOperator.at(cluster.node("n2"));
     }
 
     @AfterEach
@@ -83,19 +82,22 @@ class LimitedTasksTest {
 
     @Test
     void aFinalFailureHaltsOnlyItsKeyUntilAnOperatorActs() {
-        TaskManager manager = cluster.node("n2").bean(TaskManager.class);
         DurableTask broken = tasks.submit("flow.apply", "bert", "broken");
         DurableTask next = tasks.submit("flow.apply", "bert", "next");
-        await().atMost(LONG).until(() -> !manager.haltedKeys().isEmpty());
+        await().atMost(LONG).until(this::reportsHaltedKey);
 
         awaitSuccess(List.of(tasks.submit("flow.apply", "carl", "other")));
-        manager.retry(broken.id());
-        await().atMost(LONG).until(() -> manager.find(broken.id()).orElseThrow().state() == TaskState.FAILED);
-        manager.cancel(broken.id());
+        operator.retry(broken.id());
+        await().atMost(LONG).until(() -> tasks.find(broken.id()).orElseThrow().state() == TaskState.FAILED);
+        operator.command("durable", "cancel", "id=" + broken.id());
 
         awaitSuccess(List.of(next));
         assertThat(STARTS).containsExactly("broken", "broken", "other", "broken", "broken", "next");
-        await().atMost(LONG).until(() -> manager.haltedKeys().isEmpty());
+        await().atMost(LONG).until(() -> !reportsHaltedKey());
+    }
+
+    private boolean reportsHaltedKey() {
+        return Operator.read(operator.node(), "status").toString().contains("of task flow.apply is halted");
     }
 
     @Test
@@ -114,10 +116,8 @@ class LimitedTasksTest {
     }
 
     List<Instant> startTimes(List<DurableTask> submitted) {
-        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
         return submitted.stream()
-                .map(task ->
-                        manager.find(task.id()).orElseThrow().attempts().get(0).startedAt())
+                .map(task -> operator.attempts(task.id()).get(0).startedAt())
                 .sorted()
                 .toList();
     }
@@ -145,12 +145,8 @@ class LimitedTasksTest {
         await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(() -> STARTS.contains("small"));
         Duration wait = Duration.ofNanos(System.nanoTime() - freed);
         assertThat(STARTS.indexOf("small")).isLessThanOrEqualTo(2);
-        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
-        TaskFilter waiting = new TaskFilter("flow.tenant", Set.of(TaskState.PENDING), null, null, false, null);
-        await().atMost(LONG)
-                .until(() -> manager.changeAll(BulkChange.Action.CANCEL, waiting, null)
-                                .next()
-                        == null);
+        await().atMost(LONG).until(() -> !operator.command("durable", "cancel", "task=flow.tenant", "state=pending")
+                .has("next"));
 
         gate("small").complete(null);
         awaitSuccess(List.of(small));
@@ -206,9 +202,9 @@ class LimitedTasksTest {
 
         schedules.put("flow.sync", "main", yearly, "shop");
 
-        assertThat(cluster.node("n2").bean(TaskManager.class).find("flow.sync", "@scheduled main"))
-                .hasValueSatisfying(
-                        record -> assertThat(record.flow()).isEqualTo(new TaskFlow("shop", 3, false, null)));
+        JsonNode stored = operator.detail("schedules", "flow.sync", "id=main");
+        assertThat(stored.findValue("taskKey").asText()).isEqualTo("shop");
+        assertThat(stored.findValue("priority").asInt()).isEqualTo(3);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> schedules.put("flow.sync", "main", yearly, "other shop"))
                 .withMessageContaining("Use one id for each key");

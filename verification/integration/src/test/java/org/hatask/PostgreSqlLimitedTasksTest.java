@@ -10,9 +10,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.hatask.internal.durable.ClusterLimits;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.LimitOverride;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -110,15 +107,15 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
                 .mapToObj(i -> tasks.submit("flow.export", "a"))
                 .toList();
         awaitStarts("a", "a");
-        ClusterLimits limits = cluster.node("n2").bean(TaskManager.class).limits();
 
         // One node has only four slots.
-        limits.change("erp", new LimitOverride(6, null));
+        operator.command("limits", "change", "name=erp", "concurrency=6");
         awaitStarts("a", "a", "a", "a", "a", "a");
 
-        limits.override("erp", null);
-        ClusterLimits other = cluster.node("n1").bean(TaskManager.class).limits();
-        await().atMost(LONG).until(() -> other.overrides().isEmpty());
+        operator.command("limits", "restore", "name=erp");
+        await().atMost(LONG)
+                .until(() ->
+                        StoreInternals.appliesDeclaredLimits(cluster.node("n1").context()));
         gate("a").complete(null);
         awaitSuccess(submitted);
     }
