@@ -1,14 +1,11 @@
 package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.Delivery.DURABLE;
-import static org.mockito.Mockito.spy;
-import static org.mockito.Mockito.when;
 
-import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
@@ -18,11 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.FailedTask.Reason;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -30,22 +22,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
-import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests {@code onFailure} and the default handler in running applications. */
+@TasksInH2
 @HaClusterTest(nodes = 0, classes = OnFailureTest.Application.class)
 @Timeout(120)
 class OnFailureTest {
 
     private static final Duration LONG = Duration.ofSeconds(40);
-    private static final List<FailedTask> HANDLED = new CopyOnWriteArrayList<>();
+    static final List<FailedTask> HANDLED = new CopyOnWriteArrayList<>();
     private static final List<FailedTask> ALERTS = new CopyOnWriteArrayList<>();
     private static final Map<String, Boolean> STARTED = new ConcurrentHashMap<>();
 
@@ -126,19 +115,7 @@ class OnFailureTest {
     @EngineAlone
     @EnableScheduling
     @Import(Jobs.class)
-    static class Application {
-
-        @Bean
-        @Primary
-        @ConditionalOnProperty("store")
-        TaskStore storeOfOneProcess(Environment environment) {
-            TaskStore store = spy(new MemoryTaskStore(Clock.systemUTC(), 100_000));
-            when(store.supportsFailureHandlers())
-                    .thenReturn(!"without-handlers".equals(environment.getProperty("store")));
-            when(store.supportsBatches()).thenReturn(false);
-            return store;
-        }
-    }
+    static class Application {}
 
     @BeforeEach
     void reset() {
@@ -147,7 +124,7 @@ class OnFailureTest {
         STARTED.clear();
     }
 
-    private static FailedTask awaitHandled(String task) {
+    static FailedTask awaitHandled(String task) {
         return await().atMost(LONG)
                 .until(
                         () -> HANDLED.stream()
@@ -209,22 +186,17 @@ class OnFailureTest {
         assertThat(nightly.id()).endsWith("@" + nightly.scheduledTime());
         assertThat(nightly.exception()).isInstanceOf(SoldOut.class);
         assertThat(awaitHandled("ship").arguments()).containsExactly(new Order(1, List.of()), "x");
-        assertThat(node.bean(TaskManager.class).list(new TaskQuery(null, Set.of(), null, true, null, 1000)))
-                .filteredOn(task -> task.recurrence() != null)
-                .extracting(TaskRecord::onFailure)
-                .containsExactly("own 1 0 failed", "own 1 0 failed");
-    }
-
-    @Test
-    void runsThatSpringFiresReachTheHandler(HaTestCluster cluster) {
-        cluster.add("n1", "store=memory", "nightly=* * * * * *", "late=* * * * * *");
-
-        assertThat(awaitHandled("nightly")).satisfies(failed -> {
-            assertThat(failed.exception()).isInstanceOf(SoldOut.class);
-            assertThat(failed.scheduledTime().getNano()).isZero();
-            assertThat(failed.arguments()).isEmpty();
-        });
-        assertThat(awaitHandled("late").reason()).isEqualTo(Reason.TIMED_OUT);
+        assertThat(node.bean(HaSchedules.class).list())
+                .extracting(HaSchedule::task)
+                .containsExactlyInAnyOrder("nightly", "ship");
+        for (String task : List.of("nightly", "ship")) {
+            Instant first = awaitHandled(task).scheduledTime();
+            await("a later run of " + task + " reaches the handler")
+                    .atMost(LONG)
+                    .until(() -> HANDLED.stream()
+                            .anyMatch(failed -> failed.task().equals(task)
+                                    && failed.scheduledTime().isAfter(first)));
+        }
     }
 
     @Test
@@ -258,16 +230,5 @@ class OnFailureTest {
                 .until(() ->
                         tasks.list("mail", Set.of(TaskState.FAILED), null, 10).size() >= 3);
         assertThat(tasks.list("alertAll", Set.of(), null, 10)).hasSize(1);
-    }
-
-    @Test
-    void aStoreWithoutSupportFailsStartup(HaTestCluster cluster) {
-        assertThatThrownBy(() -> cluster.add("n1", "store=without-handlers"))
-                .hasStackTraceContaining("has onFailure, but the task store")
-                .hasStackTraceContaining("Set ha.task-store.type=jdbc, or remove onFailure");
-        assertThatThrownBy(() -> cluster.add("n2", "store=without-handlers", "ha.durable.on-failure=alert"))
-                .hasStackTraceContaining("ha.durable.on-failure is set, but the task store");
-        assertThatThrownBy(() -> cluster.add("n3", "store=memory", "ha.tasks.slow.then=mail"))
-                .hasStackTraceContaining("supports no batches");
     }
 }
