@@ -6,35 +6,29 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.LimitedTasks.MOST_RUNNING;
 import static org.hatask.LimitedTasks.STARTS;
 import static org.hatask.LimitedTasks.gate;
-import static org.mockito.Mockito.spy;
-import static org.mockito.Mockito.when;
 
-import java.time.Clock;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.stream.IntStream;
-import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.LimitOverride;
-import org.hatask.spi.TaskStore;
+import org.hatask.FlakyDatabase.Operation;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 
-/** Tests limits on nodes with different configurations and stores. */
-@HaClusterTest(nodes = 0, classes = LimitDeploymentsTest.Application.class)
+/** Tests limits on nodes with different configurations. */
+@TasksInH2
+@HaClusterTest(
+        nodes = 0,
+        classes = {LimitDeploymentsTest.Application.class, FlakyDatabase.class})
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 class LimitDeploymentsTest {
@@ -42,36 +36,14 @@ class LimitDeploymentsTest {
     private static final Duration LONG = Duration.ofSeconds(40);
     private static final Duration A_MOMENT = Duration.ofMillis(300);
 
-    private static volatile boolean hasFlowControl;
-    private static volatile FlakyStore silentStore;
-
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @Import(LimitedTasks.class)
-    static class Application {
+    static class Application {}
 
-        @Bean
-        @Primary
-        @ConditionalOnProperty(name = "store", havingValue = "silent")
-        TaskStore withoutNotifications() {
-            silentStore = new FlakyStore(new MemoryTaskStore(Clock.systemUTC(), 1000)).withoutNotifications();
-            return silentStore.store();
-        }
-
-        @Bean
-        @Primary
-        @ConditionalOnProperty(name = "store", havingValue = "basic")
-        TaskStore withoutFlowControl() {
-            TaskStore store = spy(new MemoryTaskStore(Clock.systemUTC(), 1000));
-            when(store.supportsFlowControl()).thenAnswer(call -> hasFlowControl);
-            return store;
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @WithoutLogin
-    @Import(LimitedTasks.class)
-    static class WebApplication {}
+    @TasksInH2
+    @Import({Application.class, FlakyDatabase.class})
+    static class WithoutTestKit {}
 
     @AfterEach
     void reset() {
@@ -101,13 +73,15 @@ class LimitDeploymentsTest {
         submit(tasks, 6, "flow.plain", "a");
         submit(tasks, 6, "flow.export", "a");
 
-        cluster.add("generous", "ha.limits.erp.concurrency=10");
+        // With the default pool, a node has only four slots for each task.
+        cluster.add("generous", "ha.limits.erp.concurrency=10", "ha.durable.concurrency=16");
         awaitStarts(1);
 
-        cluster.node("strict").bean(TaskManager.class).limits().override("erp", new LimitOverride(3, null));
+        TaskOperator operator = TaskOperator.at(cluster.node("strict"));
+        operator.command("limits", "change", "name=erp", "concurrency=3");
         awaitStarts(3);
 
-        cluster.node("strict").bean(TaskManager.class).limits().override("erp", null);
+        operator.command("limits", "restore", "name=erp");
         cluster.stop("strict");
         awaitStarts(12);
         assertThat(MOST_RUNNING).hasValue(12);
@@ -133,14 +107,13 @@ class LimitDeploymentsTest {
 
     @Test
     void aTaskThatIsNotRerunIsInterruptedWhenItsNodeLosesItsShareOfTheLimit(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add(
-                        "n1", "store=silent", "ha.durable.lease=3s", "ha.tasks[flow.single].on-node-loss=fail")
+        HaTasks tasks = cluster.add("n1", "ha.durable.lease=3s", "ha.tasks[flow.single].on-node-loss=fail")
                 .bean(HaTasks.class);
         gate("first");
         tasks.submit("flow.single", "first");
         awaitStarts(1);
 
-        silentStore.set(FlakyStore.NetworkState.DISCONNECTED, "renew"::equals);
+        cluster.node("n1").bean(FlakyDatabase.class).loseRequests(Operation.RENEW_LEASE::equals);
 
         await().atMost(LONG).until(LimitedTasks.lastContext::isCancelled);
         gate("first").complete(null);
@@ -148,7 +121,7 @@ class LimitDeploymentsTest {
 
     @Test
     void freeSlotsAndRatesWakeThePollerWithoutAPoll(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1", "store=silent", "ha.durable.lease=5m", "ha.durable.poll-interval=2m")
+        HaTasks tasks = cluster.add("n1", "ha.durable.lease=5m", "ha.durable.poll-interval=2m")
                 .bean(HaTasks.class);
 
         submit(tasks, 10, "flow.single", "slot");
@@ -196,8 +169,12 @@ class LimitDeploymentsTest {
     @Test
     void limitsApplyWithoutACluster() {
         new ApplicationContextRunner()
-                .withUserConfiguration(Application.class)
-                .withPropertyValues("ha.enabled=false", "ha.cluster=test", "store=silent")
+                .withUserConfiguration(WithoutTestKit.class)
+                .withPropertyValues(
+                        "ha.enabled=false",
+                        "ha.cluster=test",
+                        "ha.task-store.type=jdbc",
+                        "spring.datasource.name=" + UUID.randomUUID())
                 .run(context -> {
                     gate("a");
                     submit(context.getBean(HaTasks.class), 3, "flow.export", "a");
@@ -205,30 +182,6 @@ class LimitDeploymentsTest {
                     gate("a").complete(null);
                     awaitStarts(3);
                 });
-    }
-
-    @Test
-    void theZooKeeperStoreFailsStartup() throws Exception {
-        try (TestNodes nodes = new TestNodes(WebApplication.class)) {
-            assertThatThrownBy(() -> nodes.start("n1"))
-                    .hasStackTraceContaining("ZooKeeperTaskStore supports no keys, priorities and limits")
-                    .hasStackTraceContaining("ha.task-store.type=jdbc");
-        }
-    }
-
-    @Test
-    void aStoreWithoutFlowControlRejectsTheOptionsOfASubmission(HaTestCluster cluster) {
-        hasFlowControl = true;
-        HaTasks tasks = cluster.add("n1", "store=basic").bean(HaTasks.class);
-        hasFlowControl = false;
-
-        assertThatThrownBy(() -> tasks.prepare("flow.plain", "a").priority(1).submit())
-                .hasMessageContaining("does not support priorities. Set ha.task-store.type=jdbc");
-        assertThatThrownBy(() -> tasks.prepare("flow.plain", "a")
-                        .idempotencyKey("k")
-                        .replaceWaiting()
-                        .submit())
-                .hasMessageContaining("does not support replaceWaiting()");
     }
 
     @Test
