@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -21,12 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.TaskOperator.Attempt;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -37,16 +33,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.mockito.Mockito;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /** Tests durable tasks on three nodes that share a store. */
-@HaClusterTest(classes = DurableTasksTest.Application.class, properties = "ha.durable.poll-interval=50ms")
+@TasksInH2
+@HaClusterTest(
+        classes = DurableTasksTest.Application.class,
+        properties = {"ha.durable.poll-interval=50ms", "ha.task-store.max-payload=10000B"})
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
 class DurableTasksTest {
@@ -55,20 +52,15 @@ class DurableTasksTest {
 
     private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
     private static final Map<String, CountDownLatch> GATES = new ConcurrentHashMap<>();
-    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
+
+    /** When the methods were called, by trade. The start in the history is read before the claim, so it is slightly earlier. */
+    private static final Map<String, List<Instant>> STARTS = new ConcurrentHashMap<>();
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
     @Import(Desk.class)
-    static class Application {
-
-        @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store() {
-            return STORE;
-        }
-    }
+    static class Application {}
 
     record Receipt(String trade, String node, int attempt) {}
 
@@ -182,6 +174,7 @@ class DurableTasksTest {
         }
 
         private static int ran(String trade) {
+            STARTS.computeIfAbsent(trade, id -> new CopyOnWriteArrayList<>()).add(Instant.now());
             return RUNS.computeIfAbsent(trade, id -> new AtomicInteger()).incrementAndGet();
         }
     }
@@ -197,6 +190,10 @@ class DurableTasksTest {
 
     private static Desk desk(String node) {
         return nodes.node(node).bean(Desk.class);
+    }
+
+    private static TaskOperator operator() {
+        return TaskOperator.at(nodes.node("n3"));
     }
 
     private static HaTasks tasks(String node) {
@@ -252,17 +249,17 @@ class DurableTasksTest {
         DurableTask ended = tasks("n2").find(task.id()).orElseThrow();
         assertThat(ended.state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(ended.node()).isEqualTo(node);
-        List<TaskAttempt> attempts = STORE.find(List.of(task.id())).get(0).attempts();
+        List<Attempt> attempts = operator().attempts(task.id());
         assertThat(attempts).hasSize(Desk.STUBBORN);
         for (int i = 1; i < attempts.size(); i++) {
-            TaskAttempt before = attempts.get(i - 1);
-            TaskAttempt next = attempts.get(i);
+            Attempt before = attempts.get(i - 1);
+            Attempt next = attempts.get(i);
+            Instant start = STARTS.get("t4").get(i);
             // The same node also runs the next attempt if no other node claims the task within four poll intervals.
             assertThat(next)
                     .matches(
                             attempt -> !attempt.nodeId().equals(before.nodeId())
-                                    || !attempt.startedAt()
-                                            .isBefore(before.endedAt().plusMillis(200)),
+                                    || !start.isBefore(before.endedAt().plusMillis(200)),
                             "not on the node of " + before);
         }
     }
@@ -273,16 +270,16 @@ class DurableTasksTest {
         assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS))
                 .isEqualTo(nodes.master().id());
 
-        List<TaskAttempt> attempts = STORE.list(new TaskQuery("desk.flakySettle", Set.of(), null, 1))
-                .get(0)
-                .attempts();
+        List<Attempt> attempts = operator()
+                .attempts(
+                        tasks("n1").list("desk.flakySettle", Set.of(), 1).get(0).id());
         assertThat(attempts).hasSize(9);
         assertThat(Duration.between(attempts.get(0).startedAt(), attempts.get(8).startedAt()))
                 .isLessThan(Duration.ofSeconds(8));
         // The master did not claim and release the task in between.
         assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* is marked RUNNING");
         assertThat(attempts)
-                .extracting(TaskAttempt::nodeId)
+                .extracting(Attempt::nodeId)
                 .containsOnly(nodes.master().id());
     }
 
@@ -290,8 +287,8 @@ class DurableTasksTest {
     void scheduledTaskIsSubmittedByTheMasterAlone() {
         await().until(() -> RUNS.containsKey("tick") && RUNS.get("tick").get() > 3);
 
-        assertThat(STORE.list(new TaskQuery("desk.tick", Set.of(), null, 1000)))
-                .extracting(TaskRecord::submittedBy)
+        assertThat(tasks("n1").list("desk.tick", Set.of(), 1000))
+                .extracting(DurableTask::submittedBy)
                 .containsOnly(nodes.master().id());
     }
 
@@ -403,8 +400,8 @@ class DurableTasksTest {
                 .isInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("too large");
 
-        assertThat(STORE.list(new TaskQuery("desk.note", Set.of(), null, 1000)))
-                .noneMatch(task -> "t17".equals(task.key()));
+        assertThat(tasks("n1").list("desk.note", Set.of(), 1000))
+                .noneMatch(task -> "t17".equals(task.idempotencyKey()));
     }
 
     @Test
@@ -418,14 +415,13 @@ class DurableTasksTest {
         tasks("n2").result(early.id(), Void.class).get(20, TimeUnit.SECONDS);
 
         assertThat(early.dueAt()).isEqualTo(early.submittedAt().plusMillis(700));
-        assertThat(STORE.find(List.of(early.id())).get(0).attempts().get(0).startedAt())
-                .isAfterOrEqualTo(early.dueAt());
+        assertThat(STARTS.get("t10").get(0)).isAfterOrEqualTo(early.dueAt());
         assertThat(RUNS.get("t10")).hasValue(1);
     }
 
     @Test
     void taskNeverStartsAfterItsTimeToLive() {
-        STORE.pause("desk.late");
+        operator().pause("desk.late");
         DurableTask late = tasks("n1")
                 .prepare("desk.late", "t23")
                 .timeToLive(Duration.ofMillis(500))
@@ -440,7 +436,7 @@ class DurableTasksTest {
                     assertThat(error.outcome()).isEqualTo(TaskOutcome.NOT_RUN);
                 })
                 .hasMessageContaining("time to live");
-        STORE.resume("desk.late");
+        operator().resume("desk.late");
         assertThat(RUNS).doesNotContainKey("t23");
     }
 
@@ -554,7 +550,7 @@ class DurableTasksTest {
 
     @Test
     void pausedTaskWaitsUntilItIsResumed() {
-        STORE.pause("desk.hang");
+        operator().pause("desk.hang");
         DurableTask task = tasks("n1").submit("desk.hang", "t11");
         gate("t11").countDown();
         Optional<DurableTask> later = tasks("n2").find(task.id());
@@ -564,7 +560,7 @@ class DurableTasksTest {
         await().until(() -> RUNS.containsKey("t12"));
         assertThat(RUNS).doesNotContainKey("t11");
 
-        STORE.resume("desk.hang");
+        operator().resume("desk.hang");
 
         await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
     }
@@ -574,11 +570,12 @@ class DurableTasksTest {
         DurableTask task = tasks("n1").submit("desk.flaky", "t13", 3);
         await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.FAILED);
 
-        assertThat(nodes.node("n3").bean(TaskManager.class).retry(task.id())).isPresent();
+        operator().retry(task.id());
 
         await().until(() -> tasks("n2").find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
         assertThat(RUNS.get("t13")).hasValue(4);
-        assertThat(nodes.node("n3").bean(TaskManager.class).retry(task.id())).isEmpty();
+        assertThat(operator().tryCommand("durable", "retry", "id=" + task.id()).status())
+                .isEqualTo(409);
     }
 
     @Test
