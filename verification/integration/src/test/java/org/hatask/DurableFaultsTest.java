@@ -3,8 +3,9 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Clock;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,18 +14,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.internal.actuator.HaReport;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.NetworkState;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskStore;
+import org.hatask.FlakyDatabase.Operation;
+import org.hatask.TaskOperator.Attempt;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -32,51 +26,39 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
-import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /** Tests nodes that lose their connection to the task store while they execute durable tasks. */
 @ExtendWith(OutputCaptureExtension.class)
+@TasksInH2
 @HaClusterTest(
-        classes = DurableFaultsTest.Application.class,
-        properties = {
-            "ha.durable.poll-interval=50ms",
-            "ha.durable.lease=5s",
-            "ha.durable.concurrency=2",
-            "management.endpoints.web.exposure.include=ha"
-        })
+        classes = {DurableFaultsTest.Application.class, FlakyDatabase.class},
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2"})
 @Timeout(120)
 class DurableFaultsTest {
 
-    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
-    private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
+    private static final Map<String, FlakyDatabase> LINES = new ConcurrentHashMap<>();
     private static final Map<String, List<String>> RAN_ON = new ConcurrentHashMap<>();
     private static final Map<String, CountDownLatch> GATES = new ConcurrentHashMap<>();
     private static final List<String> INTERRUPTED = new CopyOnWriteArrayList<>();
     private static final List<TaskReassignedEvent> REASSIGNED = new CopyOnWriteArrayList<>();
     private static HaTestCluster nodes;
 
+    /** When {@link Desk#second} was last called. The start in the history is read before the claim, so it is slightly earlier. */
+    private static volatile Instant lastStart;
+
+    /** The node through which the test reads tasks. */
+    private String reader = "n1";
+
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     @Import(Desk.class)
     static class Application {
-
-        @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store(Environment environment) {
-            FlakyStore line = new FlakyStore(STORE);
-            LINES.put(environment.getRequiredProperty("ha.node.id"), line);
-            return line.store();
-        }
 
         @EventListener
         void reassigned(TaskReassignedEvent event) {
@@ -106,8 +88,15 @@ class DurableFaultsTest {
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 5, delay = "10ms"))
         public void quick() {}
 
+        /** Makes a scheduled run query the batch of the previous run before it starts. */
+        @HaTask(delivery = Delivery.DURABLE, then = "desk.quick")
+        public void parent(String trade) throws InterruptedException {
+            run(trade);
+        }
+
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "10ms"))
         public void second() {
+            lastStart = Instant.now();
             if (TaskContext.current().attempt() == 1) {
                 throw new IllegalStateException("not yet");
             }
@@ -134,11 +123,12 @@ class DurableFaultsTest {
     @BeforeAll
     static void start(HaTestCluster forAll) {
         nodes = forAll;
+        List.of("n1", "n2", "n3").forEach(id -> LINES.put(id, nodes.node(id).bean(FlakyDatabase.class)));
     }
 
     @AfterEach
     void mend() {
-        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
+        LINES.values().forEach(FlakyDatabase::reconnect);
         GATES.values().forEach(CountDownLatch::countDown);
     }
 
@@ -148,8 +138,39 @@ class DurableFaultsTest {
         return id;
     }
 
-    private static TaskState state(String id) {
-        return STORE.find(List.of(id)).get(0).state();
+    private DurableTask task(String id) {
+        return nodes.node(reader).bean(HaTasks.class).find(id).orElseThrow();
+    }
+
+    private TaskState state(String id) {
+        return task(id).state();
+    }
+
+    private void disconnect(String node) {
+        reader = node.equals("n1") ? "n2" : "n1";
+        LINES.get(node).disconnect();
+    }
+
+    /** Lets a node's claims fail or succeed, and waits until one claim has done so. */
+    private static void awaitClaims(FlakyDatabase line, boolean failing) {
+        AtomicInteger transactions = new AtomicInteger();
+        line.loseRequests(operation -> operation == Operation.CLAIM && transactions.incrementAndGet() > 0 && failing);
+        // A successful claim can have two transactions.
+        await().until(() -> transactions.get() >= (failing ? 1 : 4));
+    }
+
+    private static JsonNode status(String node) {
+        return Operator.read(nodes.node(node).context(), "status");
+    }
+
+    private static boolean canRunDurableTasks(String node) {
+        return status(node).get("canRun").get("DURABLE").asBoolean();
+    }
+
+    private static long supersededOutcomes(String node) {
+        return Operator.read(nodes.node(node).context(), "durable")
+                .path("superseded")
+                .asLong(-1);
     }
 
     private static String nodeOf(String trade) {
@@ -160,7 +181,7 @@ class DurableFaultsTest {
     void disconnectedNodeStopsTheTaskThatAnotherNodeRestarts() {
         String id = submit("desk.again", "t1");
 
-        LINES.get(nodeOf("t1")).set(NetworkState.DISCONNECTED);
+        disconnect(nodeOf("t1"));
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         await().until(() -> INTERRUPTED.contains("t1"));
@@ -175,20 +196,16 @@ class DurableFaultsTest {
     void aScheduledRunStartsLaterIfTheStoreFailsBetweenItsClaimAndItsStart() {
         AtomicBoolean failed = new AtomicBoolean();
         LINES.values()
-                .forEach(line -> line.set(
-                        NetworkState.DISCONNECTED,
-                        method -> StackWalker.getInstance()
-                                        .walk(frames -> frames.anyMatch(
-                                                frame -> frame.getMethodName().equals("replacementStep")))
-                                && failed.compareAndSet(false, true)));
+                .forEach(line -> line.loseRequests(
+                        operation -> operation == Operation.CHECK_START && failed.compareAndSet(false, true)));
         HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
 
-        schedules.put("desk.again", "s", Timing.atRate(Duration.ofSeconds(1)), "t-schedule");
+        schedules.put("desk.parent", "s", Timing.atRate(Duration.ofSeconds(1)), "t-schedule");
 
         await().until(() -> RAN_ON.containsKey("t-schedule"));
         assertThat(failed).isTrue();
         GATES.get("t-schedule").countDown();
-        schedules.remove("desk.again", "s");
+        schedules.remove("desk.parent", "s");
     }
 
     @Test
@@ -196,16 +213,16 @@ class DurableFaultsTest {
         String id = submit("desk.again", "t-hanging");
         CompletableFuture<Void> released = new CompletableFuture<>();
         Set<String> hanging = ConcurrentHashMap.newKeySet();
-        LINES.forEach((node, line) -> line.set(NetworkState.CONNECTED, method -> {
-            if (Set.of("outdated", "prune", "runMaintenance", "waiting").contains(method)) {
-                hanging.add(node + " " + method);
+        LINES.forEach((node, line) -> line.intercept((operation, phase) -> {
+            if (operation == Operation.EXPIRE_TASKS || operation == Operation.HOUSEKEEPING) {
+                hanging.add(node + " " + operation);
                 released.join();
             }
-            return true;
         }));
         try {
-            await().until(() -> LINES.keySet().stream().allMatch(node -> hanging.contains(node + " outdated")));
-            LINES.get(nodeOf("t-hanging")).set(NetworkState.DISCONNECTED);
+            await().until(() ->
+                    LINES.keySet().stream().allMatch(node -> hanging.contains(node + " " + Operation.EXPIRE_TASKS)));
+            disconnect(nodeOf("t-hanging"));
 
             await().until(() -> state(id) == TaskState.SUCCEEDED);
         } finally {
@@ -217,16 +234,16 @@ class DurableFaultsTest {
     void taskThatFailsOnNodeLossIsNotStartedAgainAndItsLateResultIsDropped() {
         String id = submit("desk.once", "t2");
         String node = nodeOf("t2");
-        long before = nodes.node(node).bean(TaskManager.class).supersededOutcomes();
+        long before = supersededOutcomes(node);
 
-        LINES.get(node).set(NetworkState.DISCONNECTED);
+        disconnect(node);
         await().until(() -> state(id) == TaskState.FAILED);
         GATES.get("t2").countDown();
-        LINES.get(node).set(NetworkState.CONNECTED);
+        LINES.get(node).reconnect();
 
-        await().until(() -> nodes.node(node).bean(TaskManager.class).supersededOutcomes() == before + 1);
+        await().until(() -> supersededOutcomes(node) == before + 1);
         assertThat(state(id)).isEqualTo(TaskState.FAILED);
-        assertThat(STORE.find(List.of(id)).get(0).failure().message()).contains(node);
+        assertThat(task(id).error()).contains(node);
         assertThat(RAN_ON.get("t2")).hasSize(1);
         assertThat(INTERRUPTED).doesNotContain("t2");
     }
@@ -235,10 +252,10 @@ class DurableFaultsTest {
     void noTaskIsReassignedAfterAStoreOutageOfAllNodes() {
         String id = submit("desk.once", "t3");
 
-        LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED));
+        LINES.values().forEach(FlakyDatabase::disconnect);
         // Wait for longer than a lease.
         await().pollDelay(Duration.ofSeconds(6)).until(() -> true);
-        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
+        LINES.values().forEach(FlakyDatabase::reconnect);
         await().during(Duration.ofMillis(1500)).until(() -> state(id) == TaskState.RUNNING);
         GATES.get("t3").countDown();
 
@@ -249,45 +266,36 @@ class DurableFaultsTest {
 
     @Test
     void nodeReportsThatDurableTasksCannotRunDuringAStoreOutage(CapturedOutput output) {
-        HaEndpoint endpoint = nodes.node("n1").bean(HaEndpoint.class);
         // All nodes share one log. Wait until they have logged their recovery from earlier tests.
-        await().until(() -> LINES.keySet().stream().allMatch(node -> nodes.node(node)
-                .bean(HaEndpoint.class)
-                .report()
-                .status()
-                .canRun()
-                .get(HaReport.TaskCategory.DURABLE)));
-        for (FlakyStore line : LINES.values()) {
-            // A node logs its recovery after the first successful claim, so wait for the second claim.
-            ClaimFaults.set(line, NetworkState.CONNECTED);
-            ClaimFaults.set(line, NetworkState.CONNECTED);
-        }
+        await().until(() -> LINES.keySet().stream().allMatch(DurableFaultsTest::canRunDurableTasks));
+        // A node logs its recovery after the first successful claim.
+        LINES.values().forEach(line -> awaitClaims(line, false));
         int before = output.toString().length();
 
-        LINES.get("n1").set(NetworkState.DISCONNECTED);
+        disconnect("n1");
         // Wait for longer than a lease, because a node without a lease stops polling.
-        await().during(Duration.ofSeconds(6))
-                .until(() -> !endpoint.report().status().canRun().get(HaReport.TaskCategory.DURABLE));
+        await().during(Duration.ofSeconds(6)).until(() -> !canRunDurableTasks("n1"));
         String whileAway = output.toString().substring(before);
-        assertThat(endpoint.report().status().level()).isEqualTo(HaReport.StatusLevel.OUTAGE);
-        LINES.get("n1").set(NetworkState.CONNECTED);
+        assertThat(status("n1").get("level").asText()).isEqualTo("OUTAGE");
+        LINES.get("n1").reconnect();
 
         assertThat(whileAway)
-                .containsOnlyOnce("The task store does not respond: cut off")
+                .containsOnlyOnce("The task store does not respond: ")
+                .containsPattern("The task store does not respond: .*cut off")
                 .doesNotContain("responds again", "background job");
-        await().until(() -> endpoint.report().status().canRun().get(HaReport.TaskCategory.DURABLE));
+        await().until(() -> canRunDurableTasks("n1"));
         assertThat(output.toString().substring(before)).containsOnlyOnce("The task store responds again after");
     }
 
     @Test
     void nodeCompletesItsTaskOnceStoreResponsesArriveAgain() {
         String id = submit("desk.once", "t4");
-        FlakyStore line = LINES.get(nodeOf("t4"));
+        FlakyDatabase line = LINES.get(nodeOf("t4"));
 
-        line.set(NetworkState.RESPONSES_LOST, method -> method.equals("replace"));
+        line.loseResponses(Operation.CHANGE_TASK::equals);
         GATES.get("t4").countDown();
         await().until(() -> state(id) == TaskState.SUCCEEDED);
-        line.set(NetworkState.CONNECTED);
+        line.reconnect();
 
         String next = submit("desk.once", "t5");
         GATES.get("t5").countDown();
@@ -297,17 +305,17 @@ class DurableFaultsTest {
 
     @Test
     void taskClaimedInALostResponseIsReleasedAndRunsOnce() {
-        LINES.values().forEach(line -> ClaimFaults.set(line, NetworkState.RESPONSES_LOST));
+        LINES.values().forEach(line -> line.loseResponses(Operation.CLAIM::equals));
         String id =
                 nodes.node("n1").bean(HaTasks.class).submit("desk.once", "t6").id();
         await().until(() -> state(id) == TaskState.RUNNING);
 
         // Block all further claims, so that only the lost claim remains to be found.
-        LINES.values().forEach(line -> line.set(NetworkState.DISCONNECTED, "claim"::equals));
+        LINES.values().forEach(line -> line.loseRequests(Operation.CLAIM::equals));
         await().until(() -> state(id) == TaskState.PENDING);
         assertThat(RAN_ON).doesNotContainKey("t6");
 
-        LINES.values().forEach(line -> line.set(NetworkState.CONNECTED));
+        LINES.values().forEach(FlakyDatabase::reconnect);
         await().until(() -> RAN_ON.containsKey("t6"));
         GATES.get("t6").countDown();
         await().until(() -> state(id) == TaskState.SUCCEEDED);
@@ -332,17 +340,15 @@ class DurableFaultsTest {
 
     @Test
     void failedTaskIsLeftToOtherNodesForAWhileAndThenRetriedOnTheSameNode() {
-        LINES.forEach((node, line) ->
-                ClaimFaults.set(line, node.equals("n1") ? NetworkState.CONNECTED : NetworkState.DISCONNECTED));
+        LINES.forEach((node, line) -> awaitClaims(line, !node.equals("n1")));
 
         String id = nodes.node("n1").bean(HaTasks.class).submit("desk.second").id();
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
-        List<TaskAttempt> attempts = STORE.find(List.of(id)).get(0).attempts();
-        assertThat(attempts).extracting(TaskAttempt::nodeId).containsExactly("n1", "n1");
+        List<Attempt> attempts = TaskOperator.at(nodes.node("n1")).attempts(id);
+        assertThat(attempts).extracting(Attempt::nodeId).containsExactly("n1", "n1");
         // Four poll intervals.
-        assertThat(attempts.get(1).startedAt())
-                .isAfterOrEqualTo(attempts.get(0).endedAt().plusMillis(200));
+        assertThat(lastStart).isAfterOrEqualTo(attempts.get(0).endedAt().plusMillis(200));
     }
 
     @Test
@@ -357,7 +363,7 @@ class DurableFaultsTest {
         await().until(() -> RAN_ON.keySet().containsAll(trades));
 
         trades.forEach(trade -> GATES.get(trade).countDown());
-        await().until(() -> STORE.list(new TaskQuery(null, Set.of(), null, 1000)).stream()
+        await().until(() -> tasks.list(null, Set.of(), 1000).stream()
                 .allMatch(task -> task.state().isFinal()));
         trades.forEach(trade -> assertThat(RAN_ON.get(trade)).hasSize(1));
     }
