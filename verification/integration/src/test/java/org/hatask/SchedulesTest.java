@@ -14,7 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.hatask.internal.durable.TaskManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -51,8 +50,7 @@ class SchedulesTest {
             } finally {
                 AT_ONCE.decrementAndGet();
             }
-            String id = TaskContext.current().taskId();
-            RUNS.add(new Run(Instant.parse(id.substring(id.indexOf('@') + 1)), began));
+            RUNS.add(new Run(TaskContext.current().scheduledTime().orElseThrow(), began));
         }
 
         @HaTask(name = "greet", delivery = Delivery.DURABLE)
@@ -99,7 +97,7 @@ class SchedulesTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestNodes(Application.class);
+        nodes = new TestNodes(Application.class).withTasksInH2();
         nodes.start("n1");
         nodes.start("n2", "spring.threads.virtual.enabled=true");
         nodes.start("n3", "spring.task.scheduling.pool.size=1");
@@ -194,9 +192,8 @@ class SchedulesTest {
                 .isTrue();
         await().untilAsserted(() ->
                 assertThat(schedules.list()).extracting(HaSchedule::task).containsExactly("count-stock"));
-        nodes.bean("n3", TaskManager.class)
-                .schedules()
-                .override("count-stock", "", Timing.cron("0 0 2 * * *", ZoneId.of("UTC")));
+        new TaskOperator(nodes.node("n3"))
+                .command("schedules", "change", "task=count-stock", "cron=0 0 2 * * *", "zone=UTC");
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()
                 .satisfies(schedule ->
