@@ -3,30 +3,24 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.NetworkState;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskStore;
+import org.hatask.FlakyDatabase.Operation;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.stereotype.Component;
 
 /** Tests a node that finishes tasks faster than the store can record the outcomes. */
+@TasksInH2
 @HaClusterTest(
         nodes = 1,
-        classes = DurableBacklogTest.Application.class,
+        classes = {DurableBacklogTest.Application.class, FlakyDatabase.class},
         // Long intervals, so that only a written outcome can trigger the next poll in time.
         properties = {
             "ha.durable.lease=2m",
@@ -38,20 +32,11 @@ class DurableBacklogTest {
 
     static final int CONCURRENCY = 2;
     private static final AtomicInteger RUNS = new AtomicInteger();
-    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
-    private static final FlakyStore LINE = new FlakyStore(STORE).withoutNotifications();
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @Import(Desk.class)
-    static class Application {
-
-        @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store() {
-            return LINE.store();
-        }
-    }
+    static class Application {}
 
     @Component("desk")
     static class Desk {
@@ -64,7 +49,8 @@ class DurableBacklogTest {
 
     @Test
     void unwrittenOutcomesBlockNewStartsUntilTheStoreRecovers(HaTestCluster cluster) {
-        LINE.set(NetworkState.DISCONNECTED, "replace"::equals);
+        FlakyDatabase database = cluster.node("n1").bean(FlakyDatabase.class);
+        database.loseRequests(Operation.CHANGE_TASK::equals);
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         int submitted = 60;
         IntStream.range(0, submitted).forEach(i -> tasks.submit("desk.quick"));
@@ -73,10 +59,8 @@ class DurableBacklogTest {
         await().until(() -> RUNS.get() >= unwritten);
         await().during(Duration.ofMillis(300)).until(() -> RUNS.get() <= unwritten + CONCURRENCY);
 
-        LINE.set(NetworkState.CONNECTED);
-        await().until(() -> STORE.list(new TaskQuery(null, Set.of(TaskState.SUCCEEDED), null, 100))
-                        .size()
-                == submitted);
+        database.reconnect();
+        await().until(() -> tasks.list(null, Set.of(TaskState.SUCCEEDED), 100).size() == submitted);
         assertThat(RUNS).hasValue(submitted);
     }
 }
