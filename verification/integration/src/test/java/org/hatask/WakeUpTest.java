@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.Delivery.DURABLE;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -14,47 +13,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import org.hatask.internal.durable.FlakyStore;
-import org.hatask.internal.durable.FlakyStore.NetworkState;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskStore;
+import org.hatask.FlakyDatabase.Operation;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.stereotype.Component;
 
 /** No node polls during these tests, and the store notifies no node. A task therefore starts on another node only after a signal. */
+@TasksInH2
 @HaClusterTest(
-        classes = WakeUpTest.Application.class,
+        classes = {WakeUpTest.Application.class, FlakyDatabase.class},
         labels = {"n1=web", "n2=worker", "n3=worker"},
         properties = {"ha.durable.lease=2h", "ha.durable.poll-interval=1h", "ha.durable.concurrency=2"})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WakeUpTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final FlakyStore STORE =
-            new FlakyStore(new MemoryTaskStore(Clock.systemUTC(), 100_000)).withoutNotifications();
     private static final List<String> STARTS = new CopyOnWriteArrayList<>();
     private static final Map<String, CompletableFuture<Void>> GATES = new ConcurrentHashMap<>();
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @Import(Jobs.class)
-    static class Application {
-
-        @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store() {
-            return STORE.store();
-        }
-    }
+    static class Application {}
 
     @Component("jobs")
     static class Jobs {
@@ -103,17 +88,17 @@ class WakeUpTest {
 
     private final HaTestCluster cluster;
     private final HaTasks tasks;
-    private final TaskManager operator;
+    private final TaskOperator operator;
 
     WakeUpTest(HaTestCluster cluster) {
         this.cluster = cluster;
         tasks = cluster.node("n1").bean(HaTasks.class);
-        operator = cluster.node("n1").bean(TaskManager.class);
+        operator = TaskOperator.at(cluster.node("n1"));
     }
 
     @AfterEach
     void finishTasks() {
-        STORE.set(NetworkState.CONNECTED);
+        cluster.node("n1").bean(FlakyDatabase.class).reconnect();
         GATES.values().forEach(gate -> gate.complete(null));
         await().until(() -> tasks.list(null, Set.of(TaskState.RUNNING), 1).isEmpty());
         GATES.clear();
@@ -150,7 +135,7 @@ class WakeUpTest {
 
     @Test
     void theCallerGetsTheResultWithoutPollingForIt() {
-        STORE.set(NetworkState.DISCONNECTED, "summaries"::equals);
+        cluster.node("n1").bean(FlakyDatabase.class).loseRequests(Operation.POLL_RESULTS::equals);
         GATES.put("held", new CompletableFuture<>());
         CompletableFuture<?> result =
                 tasks.result(tasks.submit("jobs.work", "held").id(), Void.class);
@@ -194,7 +179,7 @@ class WakeUpTest {
                 .put("jobs.work", "yearly", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC), "run");
         await().during(Duration.ofMillis(300)).until(STARTS::isEmpty);
 
-        operator.schedules().run("jobs.work", "yearly", null);
+        operator.command("schedules", "run", "task=jobs.work", "id=yearly");
 
         awaitStarts("run");
     }
