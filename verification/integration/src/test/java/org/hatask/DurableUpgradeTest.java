@@ -7,11 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.time.Clock;
 import java.util.List;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -20,24 +16,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Profile;
 
 /** Tests durable tasks that are pending while the application is upgraded to another version. */
-@HaClusterTest(
-        nodes = 0,
-        classes = DurableUpgradeTest.Application.class,
-        properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
+@TasksInH2
+@HaClusterTest(nodes = 0, classes = DurableUpgradeTest.Application.class, properties = "ha.durable.poll-interval=50ms")
 @Timeout(120)
 @Proof
 class DurableUpgradeTest {
 
     private static final String OLD = "spring.profiles.active=old";
-    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
-    private static final Logger WATCH = (Logger) LoggerFactory.getLogger("org.hatask.internal.durable.BacklogMonitor");
+    private static final Logger WATCH = (Logger) LoggerFactory.getLogger(StoreInternals.BACKLOG_LOGGER);
 
     private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
     private HaTestCluster nodes;
@@ -59,14 +50,7 @@ class DurableUpgradeTest {
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     static class Application {
-
-        @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store() {
-            return STORE;
-        }
 
         @Bean("desk")
         @Profile("old")
@@ -102,16 +86,17 @@ class DurableUpgradeTest {
         // Spring Boot resets the logging system whenever an application starts.
         warnings.start();
         WATCH.addAppender(warnings);
-        STORE.pause("desk.print");
-        STORE.pause("desk.removed");
+        TaskOperator operator = TaskOperator.at(nodes.node("new1"));
+        operator.pause("desk.print");
+        operator.pause("desk.removed");
         HaTasks tasks = nodes.node("old1").bean(HaTasks.class);
         List<String> ids = List.of(
                 tasks.submit("desk.print", 7).id(), tasks.submit("desk.removed").id());
         assertThat(unrunnable("new1")).isEmpty();
 
         nodes.stop("old1");
-        STORE.resume("desk.print");
-        STORE.resume("desk.removed");
+        operator.resume("desk.print");
+        operator.resume("desk.removed");
 
         JsonNode reported = unrunnable("new1");
         assertThat(reported.findValuesAsText("task")).containsExactly("desk.print", "desk.removed");
@@ -132,7 +117,7 @@ class DurableUpgradeTest {
         String other =
                 nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();
         await().until(() -> state(other) == TaskState.SUCCEEDED);
-        assertThat(ids).extracting(DurableUpgradeTest::state).containsOnly(TaskState.PENDING);
+        assertThat(ids).extracting(this::state).containsOnly(TaskState.PENDING);
 
         nodes.add("old2", OLD);
 
@@ -140,7 +125,7 @@ class DurableUpgradeTest {
         assertThat(unrunnable("new1")).isEmpty();
     }
 
-    private static TaskState state(String id) {
-        return STORE.find(List.of(id)).get(0).state();
+    private TaskState state(String id) {
+        return nodes.node("new1").bean(HaTasks.class).find(id).orElseThrow().state();
     }
 }
