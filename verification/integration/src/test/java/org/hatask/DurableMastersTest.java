@@ -13,7 +13,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
-import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.hatask.support.zookeeper.ZooKeeperProxy.SessionCredentials;
 import org.junit.jupiter.api.AfterAll;
@@ -25,7 +24,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-/** Tests durable tasks in ZooKeeper while the master changes. Three nodes execute tasks and a fourth node only submits. */
+/** Tests durable tasks while the master changes. Three nodes execute tasks and a fourth node only submits. */
 @Timeout(120)
 class DurableMastersTest {
 
@@ -82,7 +81,11 @@ class DurableMastersTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(
-                Application.class, "ha.durable.poll-interval=50ms", "ha.durable.lease=6s", "ha.durable.concurrency=1");
+                        Application.class,
+                        "ha.durable.poll-interval=50ms",
+                        "ha.durable.lease=6s",
+                        "ha.durable.concurrency=1")
+                .withTasksInH2();
         for (String id : List.of("a", "b", "c")) {
             WAYS.put(id, new ZooKeeperProxy(nodes.zooKeeper().getPort(), ""));
             // List the address twice, because a client waits for a second after trying all its servers.
@@ -103,12 +106,16 @@ class DurableMastersTest {
     void rise() {
         GATES.values().forEach(CountDownLatch::countDown);
         WAYS.values().forEach(ZooKeeperProxy::unblock);
+        WAYS.keySet().forEach(id -> nodes.bean(id, FlakyDatabase.class).reconnect());
         nodes.awaitAgreement();
     }
 
-    /** Simulates a killed process, which sends no more messages. Ends the node's sessions at once to save the session timeout. */
+    /** Simulates a killed process, which sends no more messages. Ends the node's lease and sessions at once to save their timeouts. */
     private static void die(String id) throws Exception {
         List<SessionCredentials> sessions = WAYS.get(id).sessions();
+        nodes.bean(id, FlakyDatabase.class).disconnect();
+        StoreInternals.endLease(
+                nodes.node(SUBMITTER), nodes.bean(id, HaCluster.class).self());
         WAYS.get(id).cutAndBlock();
         for (SessionCredentials session : sessions) {
             ZooKeeper twin = new ZooKeeper(
@@ -193,12 +200,12 @@ class DurableMastersTest {
         await().until(() -> RUNS.containsKey("m1"));
         // The master has no free slot for this task, and the other task name is paused.
         String waits = tasks().submit("desk.settle", "m2").id();
-        nodes.bean(SUBMITTER, TaskManager.class).pause("desk.close");
+        new TaskOperator(nodes.node(SUBMITTER)).pause("desk.close");
         CompletableFuture<Receipt> held = desk(SUBMITTER).close("m3");
 
         die(master);
         awaitOtherMaster(master);
-        nodes.bean(SUBMITTER, TaskManager.class).resume("desk.close");
+        new TaskOperator(nodes.node(SUBMITTER)).resume("desk.close");
 
         Receipt next = get(tasks().result(waits, Receipt.class));
         assertThat(next.epoch()).isGreaterThan(epoch);
