@@ -10,8 +10,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
-import org.hatask.spi.BatchChange;
-import org.hatask.spi.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -68,8 +66,8 @@ class BatchesEndpointTest {
                         TestNodes.ALL_AUTO_CONFIGURATIONS,
                         "management.endpoints.web.exposure.include=ha,prometheus",
                         "management.endpoint.ha.access=unrestricted",
-                        "ha.metrics.durable-refresh=1s",
-                        "ha.task-store.type=memory")
+                        "ha.metrics.durable-refresh=1s")
+                .withTasksInH2()
                 .startAll("n1");
         endpoint = new EndpointClient(nodes.port("n1"));
     }
@@ -121,7 +119,9 @@ class BatchesEndpointTest {
         awaitState(id, "SUCCEEDED");
 
         JsonNode failures = endpoint.get("/batches/" + id).get("failures");
-        assertThat(failures.findValuesAsText("id")).hasSize(2).allMatch(part -> part.startsWith(id));
+        assertThat(failures.findValuesAsText("id")).hasSize(2).allSatisfy(part -> assertThat(
+                        endpoint.get("/durable/" + part).get("batch").asText())
+                .isEqualTo(id));
         assertThat(failures.toString()).contains("the shard is locked").doesNotContain("secret");
 
         BROKEN.remove("secret");
@@ -138,13 +138,10 @@ class BatchesEndpointTest {
     @Proof
     void aBatchWhoseChildrenAreLostIsReportedUntilItIsCancelled() throws Exception {
         HaTasks tasks = nodes.bean("n1", HaTasks.class);
-        TaskStore store = nodes.bean("n1", TaskStore.class);
         String id = tasks.batch("books.close", () -> {
             // The last submission stores the earlier ones as a chunk.
             IntStream.range(0, 501).forEach(shard -> tasks.submit("books.settle", "a"));
-            await().until(() -> store.changeBatch(BatchChange.of(store.listBatches(Set.of(BatchState.STAGING), null, 1)
-                            .get(0))
-                    .withDeletedChunks(Set.of(0))));
+            StoreInternals.loseStagedChildren(nodes.node("n1"));
         });
 
         await().atMost(Duration.ofMinutes(1))
