@@ -11,8 +11,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.LimitOverride;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -70,7 +68,8 @@ class LimitsEndpointTest {
                         "management.endpoints.web.exposure.include=ha,prometheus",
                         "management.endpoint.ha.access=unrestricted",
                         "ha.metrics.durable-refresh=1s",
-                        "ha.task-store.type=memory")
+                        "ha.durable.concurrency=8")
+                .withTasksInH2()
                 .startAll("n1");
         endpoint = new EndpointClient(nodes.port("n1"));
     }
@@ -151,7 +150,7 @@ class LimitsEndpointTest {
 
     @Test
     void anOverrideOfARemovedLimitIsShownAndCanBeRemoved() throws Exception {
-        nodes.bean("n1", TaskManager.class).limits().override("fax", new LimitOverride(4, null));
+        StoreInternals.overrideUndeclaredLimit(nodes.node("n1"), "fax", 4);
 
         assertThat(limit("fax").has("declared")).isFalse();
         assertThat(limit("fax").at("/effective/concurrency").asInt()).isEqualTo(4);
