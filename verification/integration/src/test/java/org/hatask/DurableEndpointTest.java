@@ -91,9 +91,9 @@ class DurableEndpointTest {
     static void start() throws Exception {
         nodes = new TestNodes(
                         Application.class,
-                        "ha.task-store.type=memory",
                         "ha.durable.poll-interval=50ms",
                         "management.endpoint.ha.access=unrestricted")
+                .withTasksInH2()
                 .startAll("n1");
     }
 
