@@ -14,9 +14,9 @@ import org.hatask.NodeLoss;
 import org.hatask.Operator;
 import org.hatask.Retry;
 import org.hatask.TaskContext;
+import org.hatask.TaskOperator;
 import org.hatask.TaskState;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.durable.TaskManager;
+import org.hatask.TasksInH2;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -24,8 +24,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
@@ -35,10 +33,8 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Failed work appears in the log and in the status of every node, until it succeeds or an operator dismisses it. */
-@HaClusterTest(
-        nodes = 2,
-        classes = FailedWorkTest.Application.class,
-        properties = {"ha.durable.poll-interval=50ms", "management.endpoints.web.exposure.include=ha"})
+@TasksInH2
+@HaClusterTest(nodes = 2, classes = FailedWorkTest.Application.class, properties = "ha.durable.poll-interval=50ms")
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 class FailedWorkTest {
@@ -99,7 +95,6 @@ class FailedWorkTest {
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @EnableScheduling
-    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     static class Application {
 
         @Bean
@@ -124,11 +119,10 @@ class FailedWorkTest {
         return node("n1").getBean(HaTasks.class);
     }
 
-    private int order(String action, String id, String task) {
-        Object response =
-                StoreRequests.respond(() -> new DurableTaskCommands(node("n2").getBean(TaskManager.class))
-                        .command("alice", action, id, new FilterParameters(task, null, null, null, null, null, null)));
-        return response instanceof WebEndpointResponse<?> error ? error.getStatus() : 200;
+    private int order(String action, String... parameters) {
+        return new TaskOperator(node("n2"))
+                .tryCommand("durable", action, parameters)
+                .status();
     }
 
     private List<String> concerns(String node) {
@@ -154,9 +148,10 @@ class FailedWorkTest {
 
     @Test
     void aFailedTaskAndAFailedScheduledRunAreLoggedOnceAndReportedUntilTheySucceed(CapturedOutput output) {
-        TaskManager manager = node("n1").getBean(TaskManager.class);
+        TaskOperator operator = new TaskOperator(node("n1"));
         String id = tasks().submit("mail", "bob").id();
-        await().until(() -> manager.schedules().run("yearly", "", null).isPresent());
+        await().until(() ->
+                operator.tryCommand("schedules", "run", "task=yearly").status() == 200);
 
         awaitConcerns(
                 "Task mail has 1 failed, parked or lost run: java.lang.IllegalStateException: no mailbox bob",
@@ -168,8 +163,8 @@ class FailedWorkTest {
         assertThat(output).containsOnlyOnce("Jobs.mail(").containsOnlyOnce("Jobs.yearly(");
 
         broken = false;
-        assertThat(order("retry", id, null)).isEqualTo(200);
-        assertThat(manager.schedules().run("yearly", "", null)).isPresent();
+        assertThat(order("retry", "id=" + id)).isEqualTo(200);
+        operator.command("schedules", "run", "task=yearly");
         awaitConcerns();
     }
 
@@ -182,19 +177,19 @@ class FailedWorkTest {
         awaitConcerns(
                 "Task mail has 2 failed, parked or lost runs, such as: java.lang.IllegalStateException: no mailbox eve");
 
-        assertThat(order("dismiss", first, null)).isEqualTo(200);
-        assertThat(order("dismiss", first, null)).isEqualTo(409);
-        assertThat(order("dismiss", "unknown", null)).isEqualTo(404);
-        assertThat(order("dismiss", "", "mail")).isEqualTo(400);
+        assertThat(order("dismiss", "id=" + first)).isEqualTo(200);
+        assertThat(order("dismiss", "id=" + first)).isEqualTo(409);
+        assertThat(order("dismiss", "id=unknown")).isEqualTo(404);
+        assertThat(order("dismiss", "id=", "task=mail")).isEqualTo(400);
         cluster.stop("n1");
         cluster.restart("n1");
         awaitConcerns("Task mail has 1 failed, parked or lost run: java.lang.IllegalStateException: no mailbox eve");
 
-        assertThat(order("dismiss", null, "mail")).isEqualTo(200);
+        assertThat(order("dismiss", "task=mail")).isEqualTo(200);
         assertThat(concerns("n2")).isEmpty();
         awaitConcerns();
 
-        assertThat(order("retry", first, null)).isEqualTo(200);
+        assertThat(order("retry", "id=" + first)).isEqualTo(200);
         awaitConcerns("Task mail has 1 failed, parked or lost run: java.lang.IllegalStateException: no mailbox bob");
     }
 
