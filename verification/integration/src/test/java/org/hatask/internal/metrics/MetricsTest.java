@@ -26,10 +26,10 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
+import org.hatask.TaskOperator;
 import org.hatask.TaskTimeoutException;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
-import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;
@@ -107,12 +107,13 @@ class MetricsTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(
-                Application.class,
-                TestNodes.ALL_AUTO_CONFIGURATIONS,
-                "management.endpoints.web.exposure.include=ha,health,prometheus",
-                "ha.metrics.durable-refresh=1s",
-                "ha.groups.accounts.partitions=8",
-                "ha.executor.queue-capacity=0");
+                        Application.class,
+                        TestNodes.ALL_AUTO_CONFIGURATIONS,
+                        "management.endpoints.web.exposure.include=ha,health,prometheus",
+                        "ha.metrics.durable-refresh=1s",
+                        "ha.groups.accounts.partitions=8",
+                        "ha.executor.queue-capacity=0")
+                .withTasksInH2();
         nodes.startAll("n1");
         nodes.start("n2", "ha.executor.threads=1");
         nodes.awaitAgreement();
@@ -326,17 +327,17 @@ class MetricsTest {
 
     @Test
     void theBacklogCountsTheDueTasksThatAreNotPaused() {
-        TaskManager manager = nodes.bean("n1", TaskManager.class);
+        TaskOperator operator = new TaskOperator(nodes.node("n1"));
         for (int i = 0; i < 150; i++) {
             nodes.bean("n1", HaTasks.class).submit("desk.report", "blocked");
         }
         try {
             await().until(() -> scrape("n1").sum("ha_durable_backlog", "task=desk.report") > 0);
-            manager.pause("desk.report");
+            operator.pause("desk.report");
             await().until(() -> scrape("n1").sum("ha_durable_backlog", "task=desk.report") == 0);
         } finally {
             REPORTS_MAY_FINISH.countDown();
-            manager.resume("desk.report");
+            operator.resume("desk.report");
         }
         await().until(() -> scrape("n1").sum("ha_durable_tasks", "state=succeeded") >= 150);
     }
