@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** Holds the context of the current thread. */
 final class TaskContextHolder {
 
+    /** The support for Kotlin coroutines reads this field by its name. */
     private static final ThreadLocal<@Nullable TaskContext> CURRENT = new ThreadLocal<>();
 
     private TaskContextHolder() {}

@@ -39,11 +39,6 @@ public interface Mastership {
         return heldEpoch() != 0;
     }
 
-    /** Returns whether this node is master of the cluster in the given epoch. */
-    default boolean isHeld(long epoch) {
-        return epoch != 0 && heldEpoch() == epoch;
-    }
-
     /** Returns whether this node is master of the partition in the given epoch. */
     default boolean isHeld(Partition partition, long epoch) {
         return epoch != 0 && heldEpoch(partition) == epoch;

@@ -17,11 +17,6 @@ public final class FirstError implements Supervised {
         this.componentName = componentName;
     }
 
-    /** Returns whether the failure of a task or a future is an {@link Error}. */
-    public static boolean isError(@Nullable Throwable failure) {
-        return failure != null && unwrap(failure) instanceof Error;
-    }
-
     private static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
@@ -30,7 +25,7 @@ public final class FirstError implements Supervised {
     /** Logs the failure, if there is one, and remembers the first {@link Error}. Never throws. */
     public void report(@Nullable Throwable failure) {
         if (failure != null) {
-            if (error == null && isError(failure)) {
+            if (error == null && unwrap(failure) instanceof Error) {
                 error = unwrap(failure);
             }
             GuardedScheduler.logFailure(failure);

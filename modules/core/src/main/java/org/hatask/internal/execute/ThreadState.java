@@ -16,7 +16,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Keeps the state of one task from reaching the next task on a reused thread. Reads and clears the thread-locals of
+ * Keeps the state of one task from reaching the next task on a reused thread. Clears the thread-locals of
  * well-known holder classes, such as the MDC and Spring's transaction and request holders. Holders of
  * optional libraries are looked up by name. Thread-safe.
  */
@@ -30,7 +30,6 @@ final class ThreadState {
 
     private final @Nullable ClassLoader loader;
     private final List<Runnable> cleaners = new ArrayList<>();
-    private final @Nullable Method getResourceMap;
     private volatile boolean failureLogged;
 
     /**
@@ -39,7 +38,6 @@ final class ThreadState {
      */
     ThreadState(@Nullable ClassLoader loader, CallerContext callerContext) {
         this.loader = loader;
-        this.getResourceMap = find(TRANSACTIONS, "getResourceMap");
         cleaners.add(callerContext::clear);
         cleaners.add(MDC::clear);
         cleaners.add(LocaleContextHolder::resetLocaleContext);
@@ -47,9 +45,10 @@ final class ThreadState {
         Stream.of(find(REQUEST, "resetRequestAttributes"), find(TRANSACTIONS, "clear"))
                 .filter(Objects::nonNull)
                 .forEach(method -> cleaners.add(() -> ReflectionUtils.invokeMethod(method, null)));
+        Method getResourceMap = find(TRANSACTIONS, "getResourceMap");
         Method unbind = find(TRANSACTIONS, "unbindResourceIfPossible", Object.class);
-        if (unbind != null) {
-            cleaners.add(() -> transactionResources().forEach(key -> ReflectionUtils.invokeMethod(unbind, null, key)));
+        if (getResourceMap != null && unbind != null) {
+            cleaners.add(() -> unbindResources(getResourceMap, unbind));
         }
     }
 
@@ -59,13 +58,11 @@ final class ThreadState {
                 : null;
     }
 
-    /** Returns the keys, such as data sources, of the resources that transactions have bound to the current thread. */
-    private List<Object> transactionResources() {
-        return getResourceMap != null
-                        && ReflectionUtils.invokeMethod(getResourceMap, null) instanceof Map<?, ?> bound
-                        && !bound.isEmpty()
-                ? List.copyOf(bound.keySet())
-                : List.of();
+    /** Removes the resources, such as connections, that transactions have bound to the current thread. */
+    private static void unbindResources(Method getResourceMap, Method unbind) {
+        if (ReflectionUtils.invokeMethod(getResourceMap, null) instanceof Map<?, ?> bound) {
+            List.copyOf(bound.keySet()).forEach(key -> ReflectionUtils.invokeMethod(unbind, null, key));
+        }
     }
 
     /** Prepares the current thread for an attempt. */

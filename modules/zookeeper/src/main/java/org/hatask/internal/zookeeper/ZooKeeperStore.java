@@ -223,11 +223,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return connection.client();
     }
 
-    /** Returns the ACL for new znodes. ZooKeeper does not inherit ACLs from the parent. */
-    List<ACL> acl() {
-        return acl;
-    }
-
     /** Returns the ACL for a new znode at this path. The root that all clusters share allows other clusters to create children. */
     List<ACL> acl(String path) {
         return settings.auth() != null && path.equals(StorePaths.SHARED) ? SHARED_ACL : acl;

@@ -151,8 +151,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
                 CompletableFuture<T> response = new CompletableFuture<>();
                 statementThread.execute(() -> {
                     try {
-                        T value = callback.run(tables);
-                        response.complete(value);
+                        response.complete(callback.run(tables));
                     } catch (SQLException | RuntimeException e) {
                         response.completeExceptionally(e);
                     } catch (Error e) {
