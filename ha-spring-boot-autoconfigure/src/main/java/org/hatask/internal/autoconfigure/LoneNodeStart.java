@@ -2,11 +2,11 @@ package org.hatask.internal.autoconfigure;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.lifecycle.MasterRole;
 import org.hatask.internal.supervision.EngineLifecycle;
+import org.hatask.internal.supervision.Timeouts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,8 +41,7 @@ final class LoneNodeStart implements EngineLifecycle {
                 + "It is the master and runs all schedules, regardless of other instances of the "
                 + "application");
         loop.execute(this::checkPromoted);
-        promoted.completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
+        Timeouts.completeAfter(promoted, null, TIMEOUT.toNanos()).join();
         running = true;
     }
 

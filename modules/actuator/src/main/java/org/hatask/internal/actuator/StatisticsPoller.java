@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,8 +96,7 @@ final class StatisticsPoller {
                 if (current != request) {
                     request = current;
                     current.thenAccept(json -> lastResponse = new CachedStatistics(json, nanoTime.getAsLong()));
-                    responseOrTimeout =
-                            current.copy().completeOnTimeout(new byte[0], TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                    responseOrTimeout = Timeouts.completeAfter(current.copy(), new byte[0], TIMEOUT_NANOS);
                 }
             }
             CachedStatistics cached = lastResponse;

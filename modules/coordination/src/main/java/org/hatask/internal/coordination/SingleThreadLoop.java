@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,8 +110,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
             }
         });
         if (!executor.isShutdown()) {
-            done.completeOnTimeout(null, atMost.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            Timeouts.completeAfter(done, null, atMost.toNanos()).join();
         }
     }
 

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
@@ -16,6 +15,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,10 +72,10 @@ public final class StoreCommandHandler implements CommandHandler {
         loop.execute(request::attempt);
         // The caller also gets a result if this node stops meanwhile.
         String unknown = "The result of the command is unknown. Check /actuator/ha on another node.";
-        CompletableFuture<OperatorAction> response = request.result.completeOnTimeout(
+        CompletableFuture<OperatorAction> response = Timeouts.completeAfter(
+                request.result,
                 action.withResult(CommandResult.FAILED, unknown, loop.now()),
-                resultWait.plus(EXTRA_RESULT_WAIT).toMillis(),
-                TimeUnit.MILLISECONDS);
+                resultWait.plus(EXTRA_RESULT_WAIT).toNanos());
         return response.thenApply(finished -> {
             log.info(
                     "[{}] Result of the operator command {} of node {}: {}{}",

@@ -3,13 +3,13 @@ package org.hatask.internal.coordination;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.MastershipListener;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,8 +71,7 @@ public final class StoreElection implements MasterElection {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> holder.resign(cause).thenRun(() -> done.complete(null)));
         if (!loop.isCurrent()) {
-            done.completeOnTimeout(null, atMost.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            Timeouts.completeAfter(done, null, atMost.toNanos()).join();
         }
     }
 

@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -315,8 +315,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             }
         });
         if (!loop.isCurrent()) {
-            left.completeOnTimeout(null, LEAVE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            Timeouts.completeAfter(left, null, LEAVE_WAIT.toNanos()).join();
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.hatask.internal.component.ComponentStatus.ComponentState;
-import org.hatask.internal.execute.Timeouts;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +13,7 @@ import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.supervision.EngineLifecycle;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ApplicationContextEvent;
@@ -212,8 +212,8 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
 
     /** Waits until this node has tried to start each component, at most for the timeout. For a node without a cluster. */
     public void awaitStart() {
-        CompletableFuture<Void> timeout = new CompletableFuture<Void>()
-                .completeOnTimeout(null, host.timeout().toNanos(), TimeUnit.NANOSECONDS);
+        CompletableFuture<Void> timeout = Timeouts.completeAfter(
+                new CompletableFuture<Void>(), null, host.timeout().toNanos());
         for (Component component : components) {
             CompletableFuture.anyOf(component.attempted, timeout).join();
         }

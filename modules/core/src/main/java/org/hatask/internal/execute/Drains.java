@@ -5,7 +5,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.hatask.Role;
@@ -13,6 +12,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
@@ -194,7 +194,7 @@ public final class Drains {
         Drain drain = new Drain(rules, runningAttempts, nanoTime.getAsLong());
         // Ends the drain even if the executor's watchdog thread, which advances the drain, has failed.
         Duration atMost = rules.limit().plus(Drain.STOP_WAIT).plusSeconds(1);
-        drain.done().completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS);
+        Timeouts.completeAfter(drain.done(), false, atMost.toNanos());
         return drain;
     }
 

@@ -27,6 +27,7 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -3,8 +3,6 @@ package org.hatask.internal.lifecycle;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.MasterDuties;
@@ -16,6 +14,7 @@ import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.supervision.FirstError;
 import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -291,8 +290,8 @@ public final class MasterRole implements MastershipListener, Supervised {
      */
     private void logIfDemotionHangs(CompletableFuture<Void> demotion, long epoch) {
         Duration limit = limits.total().multipliedBy(2);
-        demotion.copy().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, error) -> {
-            if (error instanceof TimeoutException) {
+        Timeouts.completeAfter(demotion.copy(), null, limit.toNanos()).thenRun(() -> {
+            if (!demotion.isDone()) {
                 log.error(
                         "The demotion of the master of epoch {} has not finished after {}, because a bean does not stop. The "
                                 + "hand-over waits for the demotion. To force the hand-over, terminate this process",

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,6 +25,7 @@ import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.Reachability;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -243,17 +243,16 @@ public final class NodeLifecycle implements EngineLifecycle, SmartInitializingSi
     }
 
     private static void await(CompletableFuture<?> step, Duration atMost) {
-        step.<Boolean>handle((result, error) -> {
-                    if (error != null) {
-                        log.error(
-                                "A step of the shutdown failed. The node leaves the cluster anyway"
-                                        + ", and other nodes take over its remaining work. The stack trace shows the step",
-                                error);
-                    }
-                    return true;
-                })
-                .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
+        CompletableFuture<Boolean> finished = step.handle((result, error) -> {
+            if (error != null) {
+                log.error(
+                        "A step of the shutdown failed. The node leaves the cluster anyway"
+                                + ", and other nodes take over its remaining work. The stack trace shows the step",
+                        error);
+            }
+            return true;
+        });
+        Timeouts.completeAfter(finished, false, atMost.toNanos()).join();
     }
 
     private final class OtherMembers implements Drains.DrainPeers {

@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -34,6 +33,7 @@ import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.coordination.groups.DeclarationRecord.Version;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -150,11 +150,9 @@ public final class DeclarationGate implements Store {
      */
     public void admit() {
         start();
-        Duration sessionTimeout = firstSessionTimeout
-                .completeOnTimeout(Duration.ZERO, connectWait.toMillis(), TimeUnit.MILLISECONDS)
+        Duration sessionTimeout = Timeouts.completeAfter(firstSessionTimeout, Duration.ZERO, connectWait.toNanos())
                 .join();
-        startupDecision
-                .completeOnTimeout(null, 2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)
+        Timeouts.completeAfter(startupDecision, null, 2 * sessionTimeout.toNanos())
                 .join();
         Rejection rejected = rejection;
         if (rejected != null) {

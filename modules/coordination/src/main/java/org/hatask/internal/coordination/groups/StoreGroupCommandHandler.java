@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterView;
@@ -20,6 +19,7 @@ import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,13 +65,13 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
                 + command.by() + (command.why() == null ? "" : " (" + command.why() + ")");
         CompletableFuture<OperatorAction> result = new CompletableFuture<>();
         loop.execute(() -> attempt(command, action, group, description, MAX_TRIES, result));
-        return result.completeOnTimeout(
+        return Timeouts.completeAfter(
+                        result,
                         action.withResult(
                                 CommandResult.UNDER_WAY,
                                 "The command is still in progress. See /actuator/ha/groups for the result.",
                                 loop.now()),
-                        resultWait.toMillis(),
-                        TimeUnit.MILLISECONDS)
+                        resultWait.toNanos())
                 .thenApply(finished -> {
                     log.info(
                             "[{}] Result of the operator command '{}' for group {}: {}, {}",

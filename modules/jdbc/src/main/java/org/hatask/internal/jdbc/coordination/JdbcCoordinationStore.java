@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import javax.sql.DataSource;
@@ -37,6 +36,7 @@ import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.coordination.CoordinationTables.VersionProbe;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -684,9 +684,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     @Override
     public void close() {
-        closeSession()
-                .completeOnTimeout(null, CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
+        Timeouts.completeAfter(closeSession(), null, CLOSE_WAIT.toNanos()).join();
         cleanup.run();
     }
 }

@@ -1,10 +1,9 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.supervision;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Timeouts {
 
-    private static final ScheduledThreadPoolExecutor TIMER = new GuardedScheduler(1, new DaemonThreads("ha-timeout-"));
+    private static final ScheduledThreadPoolExecutor TIMER =
+            new GuardedScheduler(1, work -> EngineThreads.create("ha-timeout", work));
 
     static {
         TIMER.setRemoveOnCancelPolicy(true);
