@@ -124,7 +124,7 @@ public final class AuthenticationCodec {
      */
     String writeSummary(String task, Authentication user) {
         UserSummary summary = UserSummary.of(user);
-        if (summary.name().isEmpty()) {
+        if (user.isAuthenticated() && summary.name().isEmpty()) {
             warn(
                     task,
                     "does not get the name",

@@ -26,7 +26,7 @@ import org.springframework.util.StringUtils;
 /**
  * The part of a user that may be stored.
  *
- * @param name the name of the user; empty if the principal declares none
+ * @param name the name of the user; empty if the principal declares none, or the user is unverified
  */
 record UserSummary(Login login, String name, List<String> authorities) {
 
@@ -54,7 +54,8 @@ record UserSummary(Login login, String name, List<String> authorities) {
         Collection<? extends GrantedAuthority> granted = user.getAuthorities();
         return new UserSummary(
                 user.isAuthenticated() ? login : Login.UNVERIFIED,
-                declaresName(user) ? Objects.requireNonNullElse(user.getName(), "") : "",
+                // The name of an unverified user may be a bearer token.
+                user.isAuthenticated() && declaresName(user) ? Objects.requireNonNullElse(user.getName(), "") : "",
                 granted == null
                         ? List.of()
                         : granted.stream().map(GrantedAuthority::getAuthority).toList());
@@ -66,7 +67,9 @@ record UserSummary(Login login, String name, List<String> authorities) {
         return principal == null
                 || principal instanceof UserDetails
                 || principal instanceof AuthenticatedPrincipal
-                || principal instanceof Principal
+                || (principal instanceof Authentication nested && nested != user
+                        ? declaresName(nested)
+                        : principal instanceof Principal)
                 || ClassUtils.isSimpleValueType(principal.getClass())
                 || ClassUtils.getMethod(user.getClass(), "getName").getDeclaringClass()
                         != AbstractAuthenticationToken.class;

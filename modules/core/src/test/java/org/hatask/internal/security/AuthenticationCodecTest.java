@@ -191,6 +191,24 @@ class AuthenticationCodecTest {
     }
 
     @Test
+    void aNestedAuthenticationMustDeclareItsNameToo() {
+        record Nameless(String key) {}
+        Authentication nameless = authenticated(new Nameless("hush"), null, ADMIN);
+        Authentication named = authenticated("ann", null, ADMIN);
+
+        assertThat(stored(authenticated(nameless, null, ADMIN)).name()).isEmpty();
+        assertThat(stored(authenticated(named, null, ADMIN)).name()).isEqualTo("ann");
+    }
+
+    /** Before its verification, a bearer token is its own principal. */
+    @Test
+    void theNameOfAnUnverifiedUserIsNotStored() {
+        assertThat(stored(UsernamePasswordAuthenticationToken.unauthenticated("hush", "hush"))
+                        .name())
+                .isEmpty();
+    }
+
+    @Test
     void aResolverDoesNotTurnAWeakLoginIntoAFullLogin() {
         TaskUserResolver resolver = (name, authorities) -> authenticated(name, null, authorities);
         for (Authentication user : List.of(
