@@ -26,7 +26,6 @@
     <module>spring-boot4</module>
     <module>spring-boot4-starter</module>
     <module>spring-boot-test</module>
-    <module>store-tests</module>
     <module>bom</module>
   </modules>
 

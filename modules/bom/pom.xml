@@ -70,11 +70,6 @@
       </dependency>
       <dependency>
         <groupId>org.hatask</groupId>
-        <artifactId>ha-store-tests</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.hatask</groupId>
         <artifactId>ha-spring-boot3</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -56,11 +56,6 @@
       <dependencies>
         <dependency>
           <groupId>org.hatask</groupId>
-          <artifactId>ha-store-tests</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.hatask</groupId>
           <artifactId>ha-coordination</artifactId>
           <type>test-jar</type>
           <scope>test</scope>

@@ -32,11 +32,6 @@
     </dependency>
     <dependency>
       <groupId>org.hatask</groupId>
-      <artifactId>ha-store-tests</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.hatask</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>

@@ -55,8 +55,8 @@ public record HaSchedule(
      * @param node the id of the executing node
      * @param startedAt the start of the attempt
      * @param endedAt the end of the attempt; null until then
-     * @param outcome the name of a {@link org.hatask.spi.TaskAttempt.End} constant, for example {@code SUCCEEDED}; null while the
-     *     attempt runs
+     * @param outcome {@code SUCCEEDED}, {@code FAILED}, {@code TIMED_OUT}, {@code INTERRUPTED}, {@code LOST} or {@code CANCELLED};
+     *     null while the attempt runs
      * @param error the error message, or null
      */
     public record Run(

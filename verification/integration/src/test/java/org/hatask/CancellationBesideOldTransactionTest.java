@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -6,7 +6,7 @@ import static org.mockito.Mockito.when;
 
 import java.time.Clock;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,7 @@ import java.time.Clock;
 import org.hatask.FailedTask.Reason;
 import org.hatask.OnFailureTest.SoldOut;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeEach;

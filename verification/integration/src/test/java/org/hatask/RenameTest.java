@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskQuery;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;

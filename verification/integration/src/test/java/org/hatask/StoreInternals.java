@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.FlakyDatabase.Operation;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.BatchChange;
+import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
-import org.hatask.spi.BatchChange;
-import org.hatask.spi.LimitOverride;
-import org.hatask.spi.TaskStore;
 import org.springframework.context.ApplicationContext;
 
 /** Gives behaviour tests the few facts and actions that neither the public API nor the endpoint offers. */

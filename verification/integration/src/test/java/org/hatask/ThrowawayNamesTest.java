@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;

@@ -1,10 +1,10 @@
 package org.hatask.internal.autoconfigure;
 
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.FlowSettings;
 import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,6 @@
 /**
- * Contains the extension points of HA Task: {@link org.hatask.spi.JdbcFence} for fenced writes, {@link org.hatask.spi.TaskStore} for a
- * custom store of durable tasks, {@link org.hatask.spi.TaskUserResolver} for the user of a durable task, and
+ * Contains the extension points of HA Task: {@link org.hatask.spi.JdbcFence} for fenced writes,
+ * {@link org.hatask.spi.TaskUserResolver} for the user of a durable task, and
  * {@link org.hatask.spi.CandidateRequest} for a custom balancing strategy. All records are
  * immutable. A value is null only where it is marked {@code @Nullable}.
  */

@@ -7,9 +7,9 @@ import java.time.Clock;
 import java.util.Set;
 import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.ReservedConnections;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 

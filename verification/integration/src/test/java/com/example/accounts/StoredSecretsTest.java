@@ -18,7 +18,7 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Role;
 import org.hatask.TaskState;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;

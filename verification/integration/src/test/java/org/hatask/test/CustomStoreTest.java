@@ -8,7 +8,7 @@ import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
 import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;

@@ -26,7 +26,7 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

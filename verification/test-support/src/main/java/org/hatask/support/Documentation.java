@@ -82,7 +82,7 @@ public final class Documentation {
         Set<String> tests = new TreeSet<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {
             for (Path module : modules.toList()) {
-                Path sources = module.resolve(module.endsWith("store-tests") ? "src" : "src/test");
+                Path sources = module.resolve("src/test");
                 if (Files.isDirectory(sources)) {
                     try (Stream<Path> files = Files.walk(sources)) {
                         files.map(file -> file.getFileName().toString())

@@ -6,9 +6,9 @@ import org.hatask.BatchStatus;
 import org.hatask.internal.durable.Schedules;
 import org.hatask.internal.durable.StackTraceText;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,7 +7,7 @@ import java.time.Instant;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.ErrorGroup;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -24,8 +24,8 @@ import org.hatask.internal.durable.TaskFilter;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskPage;
 import org.hatask.internal.durable.UnrunnableTasks;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskQuery;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 
 /**

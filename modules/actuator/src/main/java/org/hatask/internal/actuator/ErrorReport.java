@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.hatask.internal.durable.ErrorGroup;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskPage;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

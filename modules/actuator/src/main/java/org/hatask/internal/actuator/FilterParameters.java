@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.BulkChange;
 import org.hatask.internal.durable.TaskFilter;
-import org.hatask.spi.TaskQuery;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 
 /** The parameters of a request that selects durable tasks, as the client sent them. {@link TaskFilter} describes the components. */

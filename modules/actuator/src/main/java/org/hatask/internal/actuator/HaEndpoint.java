@@ -10,7 +10,7 @@ import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskCounts;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;

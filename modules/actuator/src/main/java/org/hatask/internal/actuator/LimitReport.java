@@ -3,11 +3,11 @@ package org.hatask.internal.actuator;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.util.Set;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.LimitStatus;
+import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.execute.Rates;
-import org.hatask.spi.LimitOverride;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -26,12 +26,12 @@ import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.HaltedKeys;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskStoreOutage;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.link.LinkProblem;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.TaskCounts;
 import org.jspecify.annotations.Nullable;
 
 /**

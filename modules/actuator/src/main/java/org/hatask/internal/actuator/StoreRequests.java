@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.text.OneLine;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskQuery;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 

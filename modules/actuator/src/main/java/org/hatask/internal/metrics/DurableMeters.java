@@ -18,16 +18,16 @@ import java.util.function.ToDoubleFunction;
 import org.hatask.BatchStatus;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.Batches;
 import org.hatask.internal.durable.DurableStatus;
 import org.hatask.internal.durable.HaltedKeys;
 import org.hatask.internal.durable.LimitStatus;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.EngineLifecycle;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.event.EventListener;
 

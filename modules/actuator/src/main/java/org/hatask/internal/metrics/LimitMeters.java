@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.LimitStatus;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
 
 /**
  * Registers the gauges of one limit that this node declares.

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.hatask.spi.TaskCounts;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.junit.jupiter.api.Test;
 
 class TaskCountsCacheTest {

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskCounts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

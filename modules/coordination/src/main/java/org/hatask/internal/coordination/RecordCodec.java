@@ -28,8 +28,8 @@ import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

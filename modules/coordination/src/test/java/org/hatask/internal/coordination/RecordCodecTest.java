@@ -17,8 +17,8 @@ import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {

@@ -7,11 +7,10 @@ import java.util.function.UnaryOperator;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.Role;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.execute.TaskOverride.LimitProperties;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +25,11 @@ record FlowDeclaration(String where, String task) {
 
     FlowSettings read(HaTask annotation, TaskOverride override, int keyParameter, UnaryOperator<String> placeholders) {
         int priority = requireNonNullElse(override.priority(), annotation.priority());
-        if (priority < -TaskFlow.MAX_PRIORITY || priority > TaskFlow.MAX_PRIORITY) {
+        if (priority < -FlowSettings.MAX_PRIORITY || priority > FlowSettings.MAX_PRIORITY) {
             throw invalidValue(
                     "priority",
                     priority,
-                    "Use a value between " + -TaskFlow.MAX_PRIORITY + " and " + TaskFlow.MAX_PRIORITY + ".");
+                    "Use a value between " + -FlowSettings.MAX_PRIORITY + " and " + FlowSettings.MAX_PRIORITY + ".");
         }
         LimitProperties configured = requireNonNullElse(override.limit(), LimitProperties.NONE);
         return new FlowSettings(priority, limit(annotation.limit(), configured, placeholders), keyParameter);

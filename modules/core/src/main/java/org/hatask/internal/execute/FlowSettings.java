@@ -1,6 +1,6 @@
 package org.hatask.internal.execute;
 
-import org.hatask.spi.TaskLimit;
+import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param keyParameter the index of the parameter with {@link org.hatask.TaskKey}, or {@link BalanceSettings#NO_KEY}
  */
 public record FlowSettings(int priority, @Nullable TaskLimit limit, int keyParameter) {
+
+    /** The highest priority. */
+    public static final int MAX_PRIORITY = 1000;
 
     public static final FlowSettings NONE = new FlowSettings(0, null, BalanceSettings.NO_KEY);
 

@@ -1,7 +1,7 @@
 package org.hatask.internal.execute;
 
+import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.text.Durations;
-import org.hatask.spi.Rate;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
 /** Converts a {@link Rate} to and from the text that annotations, properties and operators use, such as {@code 100/1m}. */

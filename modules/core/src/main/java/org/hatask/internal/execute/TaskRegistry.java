@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.spi.TaskLimit;
+import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -13,10 +13,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.hatask.internal.durable.ActivityRecorder.Figures;
 import org.hatask.internal.durable.ActivityRecorder.Minute;
+import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.ActivityRecord;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskStore;
 
 /**
  * The figures of the last hour, added up over all nodes that ran in that time.

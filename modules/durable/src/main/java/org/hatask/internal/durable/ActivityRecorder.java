@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.dispatch.TaskStatistics;
-import org.hatask.spi.ActivityRecord;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 
 /**
  * Counts the outcomes on this node by task name and minute, and saves them in the task store for the {@link ActivityHistory}. A node

@@ -11,11 +11,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.HaException;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 

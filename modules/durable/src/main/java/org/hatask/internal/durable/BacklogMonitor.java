@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskStore;
-import org.hatask.spi.WaitingTasks;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WaitingTasks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -13,12 +13,12 @@ import java.util.stream.Stream;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.hatask.HaTasks;
+import org.hatask.internal.durable.model.BatchChange;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.BatchChange;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.BatchRecord;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

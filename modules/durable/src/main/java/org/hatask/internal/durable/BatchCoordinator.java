@@ -9,8 +9,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import org.hatask.spi.BatchRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.TaskStore;
 
 /**
  * Decides when this node makes the {@linkplain BatchSteps steps} of batches. Every node polls the batches that are due, which alone

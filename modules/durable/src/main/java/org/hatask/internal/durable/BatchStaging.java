@@ -17,11 +17,11 @@ import org.hatask.BatchState;
 import org.hatask.HaException;
 import org.hatask.HaTasks;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.Children;
-import org.hatask.spi.BatchIds;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -17,15 +17,15 @@ import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.BatchRecord;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /** Connects batches to the rest of the engine, and reads and changes them for operators. Thread-safe; all state is in the store. */

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.hatask.BatchState;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

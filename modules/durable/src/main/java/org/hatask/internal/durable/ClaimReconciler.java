@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.TaskState;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

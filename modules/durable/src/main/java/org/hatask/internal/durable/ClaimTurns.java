@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.dispatch.Rendezvous;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /**
  * Staggers the claims of several nodes, for a store in which concurrent claims of one task conflict.

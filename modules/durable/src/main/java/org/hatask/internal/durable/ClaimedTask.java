@@ -2,10 +2,10 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.util.List;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.spi.TaskLimit;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -14,12 +14,12 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.LimitOverride;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskLimit;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

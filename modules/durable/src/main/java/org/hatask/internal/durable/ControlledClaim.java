@@ -14,8 +14,8 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import org.hatask.internal.durable.LaneStorage.Candidate;
 import org.hatask.internal.durable.LaneStorage.Selection;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /**
  * Claims tasks that have a key or a limit, for any {@link LaneStorage}. Serves the due {@linkplain Lane lanes} by priority and turn, one

@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.Signal;
 import org.hatask.internal.supervision.GuardedScheduler;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.slf4j.LoggerFactory;
 
 /**

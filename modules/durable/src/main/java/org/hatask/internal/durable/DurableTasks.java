@@ -32,6 +32,11 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.dispatch.DurableCalls;
 import org.hatask.internal.dispatch.SubmissionCheck;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.CodecException;
@@ -39,11 +44,6 @@ import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.Durations;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

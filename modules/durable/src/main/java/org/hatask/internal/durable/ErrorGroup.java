@@ -2,8 +2,8 @@ package org.hatask.internal.durable;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.TaskFailure;
 
 /**
  * Identifies the failures that probably have one cause, because their messages differ only in values such as ids and numbers.

@@ -1,9 +1,9 @@
 package org.hatask.internal.durable;
 
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

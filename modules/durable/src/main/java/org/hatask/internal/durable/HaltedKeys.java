@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.TaskState;
-import org.hatask.spi.FailedRun;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Objects;
-import org.hatask.spi.TaskFlow;
+import org.hatask.internal.durable.model.TaskFlow;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the short form of a task key. Indexes use only this form, because a key may be long or confidential. */

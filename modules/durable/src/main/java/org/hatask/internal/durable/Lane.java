@@ -3,8 +3,8 @@ package org.hatask.internal.durable;
 import java.time.Instant;
 import java.util.Objects;
 import org.hatask.TaskState;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

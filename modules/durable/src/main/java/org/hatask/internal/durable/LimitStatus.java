@@ -1,7 +1,7 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import org.hatask.spi.TaskLimit;
+import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.LaneStorage.LastStart;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
 
 /** Computes how many starts the limits allow during one {@link ControlledClaim}. Times are in microseconds since 1970. */
 final class LimitUsage {

@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.hatask.BatchState;
-import org.hatask.spi.BatchChange;
-import org.hatask.spi.BatchRecord;
-import org.hatask.spi.TaskQuery.Position;
+import org.hatask.internal.durable.model.BatchChange;
+import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.TaskQuery.Position;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the batches and chunks of {@link MemoryTaskStore}. The monitor of the store guards all state. */

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /** Keeps the {@linkplain Lane lanes} and the rates of {@link MemoryTaskStore}, whose monitor guards this object. */
 final class MemoryLanes {

@@ -14,14 +14,14 @@ import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RetryPolicy;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

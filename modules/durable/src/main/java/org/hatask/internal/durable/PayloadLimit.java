@@ -2,7 +2,7 @@ package org.hatask.internal.durable;
 
 import java.util.Collection;
 import org.hatask.TaskStoreException;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

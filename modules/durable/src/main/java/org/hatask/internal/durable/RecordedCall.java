@@ -1,6 +1,6 @@
 package org.hatask.internal.durable;
 
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /**
  * The stored form of a call of a durable task. If the call has a caller context, the first line is {@code #} followed by the context.

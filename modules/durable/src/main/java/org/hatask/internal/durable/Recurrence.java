@@ -15,9 +15,9 @@ import org.hatask.HaSchedule;
 import org.hatask.Misfire;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
+import org.hatask.internal.durable.model.StoredRecurrence;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.CronTimes;
-import org.hatask.spi.StoredRecurrence;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ConcurrentReferenceHashMap;
 

@@ -1,6 +1,6 @@
 package org.hatask.internal.durable;
 
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 
 /** Implemented by a {@link TaskStore} whose callers would otherwise wait for each other's connections. */
 public interface ReservedConnections {

@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaException;
 import org.hatask.TaskState;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 
 /**
  * Completes futures when durable tasks finish. A task that finishes on this node is reported immediately, and a task that another node

@@ -8,8 +8,8 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.text.OneLine;
-import org.hatask.spi.TaskFailure;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,10 +3,10 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.time.Instant;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

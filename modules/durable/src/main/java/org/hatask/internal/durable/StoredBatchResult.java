@@ -23,14 +23,14 @@ import org.hatask.BatchStatus;
 import org.hatask.HaException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /** The argument of a {@code then} task. The counts come from the task's record, and the parts from the store. Thread-safe. */

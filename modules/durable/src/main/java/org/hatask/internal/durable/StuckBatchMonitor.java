@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
-import org.hatask.spi.TaskQuery;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 
 /**

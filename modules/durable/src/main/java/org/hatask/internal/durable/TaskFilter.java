@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.hatask.TaskState;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -20,14 +20,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.FailedRun;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskQuery.Position;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.WaitingTasks;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskQuery.Position;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.WaitingTasks;
 
 /**
  * Maintains sorted views of the tasks in {@link MemoryTaskStore}, so that no claim, list or count reads all tasks. The monitor of the store

@@ -23,11 +23,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.NodeLoss;
-import org.hatask.spi.StoredRecurrence;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.StoredRecurrence;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

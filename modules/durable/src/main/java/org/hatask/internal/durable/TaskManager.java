@@ -21,6 +21,10 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
@@ -28,10 +32,6 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Supervised;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

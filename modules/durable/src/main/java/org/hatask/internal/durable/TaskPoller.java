@@ -15,15 +15,15 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.Lease;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

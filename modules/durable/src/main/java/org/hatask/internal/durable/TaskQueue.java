@@ -1,8 +1,8 @@
 package org.hatask.internal.durable;
 
 import java.util.Comparator;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /** Identifies the waiting tasks of one name, signature and priority: either those with a key, or those without. */
 public record TaskQueue(String task, String signature, int priority, boolean keyed) {

@@ -9,9 +9,9 @@ import java.util.Optional;
 import org.hatask.HaSchedule;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.ScheduledTimes;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

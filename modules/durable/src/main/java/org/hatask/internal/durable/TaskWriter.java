@@ -1,8 +1,8 @@
 package org.hatask.internal.durable;
 
 import java.util.List;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 
 /** Stores changes that may fail a task. Such a change must not go to the store directly, because {@link FailureHandlers} would miss it. */
 interface TaskWriter {

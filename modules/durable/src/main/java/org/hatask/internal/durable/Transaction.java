@@ -3,7 +3,7 @@ package org.hatask.internal.durable;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.HaException;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;

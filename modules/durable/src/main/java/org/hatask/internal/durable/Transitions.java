@@ -11,13 +11,13 @@ import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
-import org.hatask.spi.Lease;
-import org.hatask.spi.StoredRecurrence;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.StoredRecurrence;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Node;
-import org.hatask.spi.WaitingTasks;
+import org.hatask.internal.durable.model.WaitingTasks;
 
 /**
  * Waiting tasks that no member of the cluster can execute, according to the task lists that the members publish. The tasks stay stored, and

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskStore;
 
 /**
  * Runs the rounds of {@link DeclaredSchedules}, and finds the task names of other application versions so that the rounds include their

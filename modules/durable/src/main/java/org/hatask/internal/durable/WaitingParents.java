@@ -19,11 +19,11 @@ import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 
 /**
  * Resolves a deadlock between parent and child tasks. The deadlock occurs when every durable task on this node waits for the result of

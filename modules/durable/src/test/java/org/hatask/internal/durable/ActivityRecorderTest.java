@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.internal.dispatch.TaskStatistics;
-import org.hatask.spi.ActivityRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
 
 class ActivityRecorderTest {

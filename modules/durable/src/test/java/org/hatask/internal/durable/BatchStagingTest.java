@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.BatchState;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.BatchState;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.hatask.NodeLoss;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 /** Tests the order in which nodes try to claim a task. */

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Objects;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.spi.Lease;
-import org.hatask.spi.StoredRecurrence;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.StoredRecurrence;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 /** Tests a record with a corrupt recurrence in a store that cannot detect the corruption, such as a custom store. */

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 
 /** Lets the tests of a store use package-private parts of the engine. */
 public final class EngineInternals {

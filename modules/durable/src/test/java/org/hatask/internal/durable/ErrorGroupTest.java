@@ -2,7 +2,7 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.hatask.spi.TaskFailure;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -23,14 +23,14 @@ import org.hatask.Retry;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 
 /** Tests which changes submit which handler, on nodes with different tasks. The clock stands still. */

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.hatask.spi.Rate;
-import org.hatask.spi.TaskLimit;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

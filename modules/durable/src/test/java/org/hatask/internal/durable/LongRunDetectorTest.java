@@ -14,13 +14,13 @@ import org.hatask.HaTask;
 import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.Timing;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskQuery;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.junit.jupiter.api.Test;
 
 class LongRunDetectorTest {

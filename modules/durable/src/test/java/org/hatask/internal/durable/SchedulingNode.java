@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.ScheduleMissedEvent;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 
 /** The parts of a node that handle schedules, without threads. */
 final class SchedulingNode {

@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.codec.StateFormat;
-import org.hatask.spi.TaskFailure;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

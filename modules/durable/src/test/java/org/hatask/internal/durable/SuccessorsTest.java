@@ -6,10 +6,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.TaskState;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
 
 class SuccessorsTest {

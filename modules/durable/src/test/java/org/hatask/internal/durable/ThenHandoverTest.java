@@ -15,14 +15,14 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 
 class ThenHandoverTest {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
-import org.hatask.spi.WaitingTasks;
+import org.hatask.internal.durable.model.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

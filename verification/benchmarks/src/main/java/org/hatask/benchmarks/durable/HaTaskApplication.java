@@ -12,7 +12,7 @@ import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.TaskState;
 import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
 

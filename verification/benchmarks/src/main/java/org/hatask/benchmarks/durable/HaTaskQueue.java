@@ -15,7 +15,7 @@ import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.TaskKey;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.spi.TaskStore;
+import org.hatask.internal.durable.model.TaskStore;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.stereotype.Component;

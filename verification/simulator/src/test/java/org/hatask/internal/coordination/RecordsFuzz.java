@@ -12,9 +12,9 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskFailure;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.junit.jupiter.api.Tag;
 
 /** Checks that any content of a record is either parsed or ignored, and that every transition works on a parsed task. */

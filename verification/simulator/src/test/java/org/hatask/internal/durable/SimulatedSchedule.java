@@ -19,13 +19,13 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.Lease;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.annotation.Scheduled;
 

@@ -3,7 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import org.hatask.spi.ActivityRecord;
+import org.hatask.internal.durable.model.ActivityRecord;
 
 /** Reads and writes the {@linkplain ActivityRecord activity} of the nodes. The table has the rows of about one hour. Thread-safe. */
 record ActivityTable(TaskStoreConnections connections) {

@@ -17,12 +17,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.BatchState;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.ChildCounts;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskQuery.Position;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.BatchRecord;
-import org.hatask.spi.ChildCounts;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskQuery.Position;
 import org.jspecify.annotations.Nullable;
 
 /** Finds and counts batches and their children. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe. */

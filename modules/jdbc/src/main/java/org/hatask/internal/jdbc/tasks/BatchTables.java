@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.BatchChange;
+import org.hatask.internal.durable.model.BatchRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
-import org.hatask.spi.BatchChange;
-import org.hatask.spi.BatchRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

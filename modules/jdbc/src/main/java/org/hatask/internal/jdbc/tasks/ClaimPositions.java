@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.ScanBudget;
 import org.hatask.internal.durable.TaskQueue;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /**
  * Remembers up to which due time each {@linkplain DueQueues queue} has been claimed. While there is a {@link CleanupBlocker}, most claims

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskFlow;
 
 /**
  * Finds the {@linkplain TaskQueue queues} from which a claim can take tasks. A queue is one range of the index {@code

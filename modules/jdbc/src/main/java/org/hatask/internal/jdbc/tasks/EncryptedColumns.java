@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,10 +10,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Inserts the tasks that several threads submit concurrently with one statement and one commit, because the commit is

@@ -15,11 +15,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Implements {@link JdbcTaskStore#claim}: reserves due tasks for one worker (the registration of a node in the store),

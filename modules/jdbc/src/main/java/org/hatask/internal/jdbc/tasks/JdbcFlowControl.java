@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.internal.durable.ControlledClaim;
 import org.hatask.internal.durable.TaskQueue;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /** Runs the work that needs the {@link FlowLock}: claims of tasks with a key or a limit, and the maintenance of lanes. Thread-safe. */
 final class JdbcFlowControl {

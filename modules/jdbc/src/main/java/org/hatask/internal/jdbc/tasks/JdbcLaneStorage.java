@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 import org.hatask.internal.durable.ControlledClaim;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.LaneStorage;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Provides the statements of one {@link ControlledClaim}, whose transaction holds the {@link FlowLock}. No statement waits for a row of

@@ -1,6 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.spi.TaskFlow;
+import org.hatask.internal.durable.model.TaskFlow;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a {@linkplain TaskFlow#key task key}, or the details of a batch, to and from its column. The character NUL, which PostgreSQL rejects, is escaped. */

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

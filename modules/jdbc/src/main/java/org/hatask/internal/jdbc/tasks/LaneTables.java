@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.LaneStorage.LastStart;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

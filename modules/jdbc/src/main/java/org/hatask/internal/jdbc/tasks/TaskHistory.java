@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.BatchIds;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Moves finished tasks to the history table, moves them back for a retry, and deletes them after the retention period.

@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.Lease;
-import org.hatask.spi.TaskAttempt;
-import org.hatask.spi.TaskFlow;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

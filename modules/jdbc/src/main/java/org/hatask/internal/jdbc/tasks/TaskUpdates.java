@@ -13,10 +13,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version

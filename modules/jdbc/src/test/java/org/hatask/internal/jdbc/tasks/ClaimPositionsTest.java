@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.hatask.NodeLoss;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.jdbc.tasks.ClaimPositions.Start;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.Lease;
 import org.junit.jupiter.api.Test;
 
 class ClaimPositionsTest {

@@ -14,9 +14,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

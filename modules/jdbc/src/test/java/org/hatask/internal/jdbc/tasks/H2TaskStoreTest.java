@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
+import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
 import org.hatask.internal.zookeeper.tasks.ZooKeeperTaskStore.OperationDeadline;
-import org.hatask.spi.ActivityRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,9 +7,9 @@ import java.util.List;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.hatask.internal.durable.ClaimTurns;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.zookeeper.MultiResult;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Claims due tasks for one worker, which is a node that executes durable tasks. The tasks are chosen from this node's

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.spi.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

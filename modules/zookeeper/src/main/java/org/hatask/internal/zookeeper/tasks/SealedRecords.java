@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
-import org.hatask.spi.TaskRecord;
+import org.hatask.internal.durable.model.TaskRecord;
 
 /**
  * Converts task records to and from the content of znodes: JSON that is <em>sealed</em>, that is, encrypted and

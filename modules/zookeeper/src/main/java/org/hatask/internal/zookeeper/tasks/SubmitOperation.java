@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.zookeeper.MultiResult;
 import org.hatask.internal.zookeeper.ZooKeeperAccess;
-import org.hatask.spi.TaskRecord;
 
 /**
  * Stores new tasks and their idempotency keys, in batches of one ZooKeeper transaction each. An idempotency key

@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.zookeeper.data.Stat;
 import org.hatask.TaskState;
-import org.hatask.spi.ClaimRequest;
-import org.hatask.spi.FailedRun;
-import org.hatask.spi.TaskCounts;
-import org.hatask.spi.TaskRecord;
-import org.hatask.spi.WaitingTasks;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.WaitingTasks;
 import org.jspecify.annotations.Nullable;
 
 /**

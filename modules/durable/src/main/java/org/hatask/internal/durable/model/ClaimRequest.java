@@ -1,0 +1,130 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import org.hatask.NodeLoss;
+import org.hatask.internal.cluster.TaskLimit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes the tasks that a worker requests from {@link TaskStore#claim}. {@link TaskStore} defines the terms
+ * <em>worker</em> and <em>claim</em>.
+ *
+ * @param holder the worker and its node
+ * @param tasks the task names that the worker may execute now, each with its conditions
+ * @param leaveToOthers how long a due task whose last attempt ran on this node is reserved for other nodes, if any can
+ *     execute the task
+ * @param atMost the maximum number of tasks, at least 1
+ * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
+ *     slot (the capacity to execute one task)
+ * @param limits the limits in the cluster. A task is claimed only if all limits that list its name allow that
+ * @param overdueBefore tasks that were due before this time are claimed first, oldest first and regardless of their priority; null to
+ *     claim strictly by priority
+ */
+public record ClaimRequest(
+        Lease holder,
+        Map<String, Claimable> tasks,
+        Duration leaveToOthers,
+        int atMost,
+        boolean inAdvance,
+        List<TaskLimit> limits,
+        @Nullable Instant overdueBefore) {
+
+    public ClaimRequest {
+        tasks = Map.copyOf(tasks);
+        limits = List.copyOf(limits);
+    }
+
+    /** Creates a request without limits that claims strictly by priority. */
+    public ClaimRequest(
+            Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
+        this(holder, tasks, leaveToOthers, atMost, inAdvance, List.of(), null);
+    }
+
+    /**
+     * Describes the tasks of one name that the worker may execute.
+     *
+     * @param signature the signature of the method; a task with another signature is not claimed
+     * @param epoch the epoch (the number that increases with every new master) under which the attempt starts, or 0 for
+     *     none
+     * @param others the ids of the other nodes that may execute the task
+     * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
+     * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
+     */
+    public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
+
+        public Claimable {
+            others = Set.copyOf(others);
+        }
+
+        /** Describes a task without a key. */
+        public Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
+            this(signature, epoch, others, onNodeLoss, false);
+        }
+    }
+
+    /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */
+    public boolean isControlled(String task) {
+        Claimable wanted = tasks.get(task);
+        return wanted != null
+                && (wanted.keyed()
+                        || limits.stream().anyMatch(limit -> limit.tasks().contains(task)));
+    }
+
+    /** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
+    public <T> Comparator<T> order(ToIntFunction<T> priority, Function<T, Instant> dueAt) {
+        return Comparator.<T>comparingInt(
+                        task -> overdueBefore != null && dueAt.apply(task).isBefore(overdueBefore)
+                                ? Integer.MIN_VALUE
+                                : -priority.applyAsInt(task))
+                .thenComparing(dueAt);
+    }
+
+    /** Returns whether the worker may claim the task, which must be due. */
+    public boolean matches(TaskRecord task, Instant now) {
+        Claimable wanted = tasks.get(task.task());
+        boolean ranHere = holder.nodeId().equals(task.lastNode());
+        return wanted != null
+                && task.signature().equals(wanted.signature())
+                && !(ranHere
+                        && !wanted.others().isEmpty()
+                        && task.dueAt().plus(leaveToOthers).isAfter(now));
+    }
+
+    /**
+     * Returns the task as claimed by the worker, with the same version. The state is RUNNING if {@link #startsWithClaim} is true, and
+     * otherwise LEASED.
+     *
+     * @param task a task that the request {@link #matches}
+     * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
+     */
+    public TaskRecord claim(TaskRecord task, Instant now) {
+        TaskRecord leased = task.leasedTo(holder);
+        Claimable wanted = wanted(task);
+        return startsWithClaim(wanted) ? leased.started(now, wanted.epoch(), wanted.onNodeLoss()) : leased;
+    }
+
+    /**
+     * Returns whether the claim may also record the start. A task that may wait for a slot and has {@link NodeLoss#FAIL} is only leased:
+     * otherwise it would fail with its node although its method was never called.
+     */
+    public boolean startsWithClaim(Claimable wanted) {
+        return !inAdvance || wanted.onNodeLoss() == NodeLoss.RERUN;
+    }
+
+    private Claimable wanted(TaskRecord task) {
+        return Objects.requireNonNull(tasks.get(task.task()));
+    }
+
+    /** Returns the attempt that {@link #claim} adds to a new task, for a store that claims tasks without reading them first. */
+    public TaskAttempt firstAttempt(Claimable wanted, Instant now) {
+        return TaskAttempt.started(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
+    }
+}

@@ -1,0 +1,25 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Objects;
+
+/**
+ * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}. A <em>run</em> is the execution
+ * of a task with all its attempts. A schedule has one run for each scheduled time.
+ *
+ * @param task the name of the task
+ * @param id the id of the stored task
+ * @param failedAt when the run failed
+ */
+public record FailedRun(String task, String id, Instant failedAt) {
+
+    /** Orders the oldest failure first. */
+    public static final Comparator<FailedRun> OLDEST =
+            Comparator.comparing(FailedRun::failedAt).thenComparing(FailedRun::id);
+
+    /** Returns the failed run of a record that has an unresolved failure. */
+    public static FailedRun of(TaskRecord task) {
+        return new FailedRun(task.task(), task.id(), Objects.requireNonNull(task.failedAt()));
+    }
+}

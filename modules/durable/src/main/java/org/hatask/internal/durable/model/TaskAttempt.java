@@ -1,0 +1,81 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+import java.util.Objects;
+import org.hatask.NodeLoss;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes one attempt of a durable task, which is one try to execute the method on one node. Times are truncated to
+ * milliseconds.
+ *
+ * @param number the number of the attempt, from 1 and over the whole life of the task
+ * @param nodeId the id of the executing node
+ * @param epoch the epoch of the master for a MASTER task, and otherwise 0
+ * @param startedAt the time just before the method was called
+ * @param endedAt when the attempt finished; null until then
+ * @param end the outcome; null while the attempt runs
+ * @param error the error message, or null
+ * @param onNodeLoss what happens to the task if the node is lost, as declared on the node of this attempt. The value is
+ *     stored, because the node that handles the loss may run another version of the application
+ * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#POISON}),
+ *     because its node was shutting down or has survived
+ * @param traceId the id of the attempt's trace; null without a tracer, and for an attempt that has succeeded or was lost
+ * @param scheduledTime the planned time of the run, if this attempt was the last one of a scheduled run; otherwise null
+ */
+public record TaskAttempt(
+        int number,
+        String nodeId,
+        long epoch,
+        Instant startedAt,
+        @Nullable Instant endedAt,
+        @Nullable End end,
+        @Nullable String error,
+        NodeLoss onNodeLoss,
+        boolean excused,
+        @Nullable String traceId,
+        @Nullable Instant scheduledTime) {
+
+    private static final int MAX_TRACE_ID = 100;
+
+    /** Classifies the outcome of an attempt. */
+    public enum End {
+        /** The method returned. */
+        SUCCEEDED,
+        /** The method threw. */
+        FAILED,
+        /** The attempt exceeded the task's timeout. */
+        TIMED_OUT,
+        /** HA Task stopped the attempt for a shutdown, a planned change of the master or a lost lease. */
+        INTERRUPTED,
+        /** The node was lost before recording an outcome. */
+        LOST,
+        /** A cancellation interrupted the attempt. */
+        CANCELLED
+    }
+
+    public TaskAttempt {
+        nodeId = StoredValues.oneLine(nodeId);
+        error = error == null ? null : StoredValues.oneLine(error);
+        traceId = traceId == null ? null : StoredValues.oneLine(traceId, MAX_TRACE_ID);
+        Objects.requireNonNull(onNodeLoss);
+        startedAt = StoredValues.time(startedAt);
+        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
+    }
+
+    /** Creates an attempt that has just started. */
+    public static TaskAttempt started(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
+        return new TaskAttempt(number, nodeId, epoch, now, null, null, null, onNodeLoss, false, null, null);
+    }
+
+    /** Returns this attempt with an outcome, and with an error message unless that is null. */
+    public TaskAttempt ended(Instant now, End outcome, @Nullable String message) {
+        return new TaskAttempt(
+                number, nodeId, epoch, startedAt, now, outcome, message, onNodeLoss, excused, traceId, scheduledTime);
+    }
+
+    /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */
+    public boolean wasInterruptedOrLost() {
+        return end == End.INTERRUPTED || end == End.LOST;
+    }
+}

@@ -1,0 +1,39 @@
+package org.hatask.internal.durable.model;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes why a task failed or was {@linkplain org.hatask.TaskState#PARKED parked}.
+ *
+ * @param kind the kind of failure
+ * @param message a description for operators, shortened to one line of {@value #MAX_MESSAGE} characters
+ * @param error the serialized exception of the method, or null
+ */
+public record TaskFailure(
+        Kind kind, String message, @Nullable String error) {
+
+    /** The maximum length of a message, in characters. */
+    public static final int MAX_MESSAGE = 500;
+
+    /** Classifies a failure. */
+    public enum Kind {
+        /** The method threw. */
+        THREW,
+        /** The last attempt took too long. */
+        TIMED_OUT,
+        /** An attempt started, and its outcome is unknown. */
+        OUTCOME_UNKNOWN,
+        /** The time to live ended before the next attempt. */
+        EXPIRED,
+        /** Several nodes died while they executed the task. */
+        POISON,
+        /** No attempt could be made. */
+        UNRUNNABLE
+    }
+
+    public TaskFailure {
+        Objects.requireNonNull(kind);
+        message = StoredValues.oneLine(message, MAX_MESSAGE);
+    }
+}

@@ -1,0 +1,51 @@
+package org.hatask.internal.durable.model;
+
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.execute.FlowSettings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the values of a stored task that determine when the task may start, relative to other tasks. Only the priority changes
+ * in {@link TaskStore#replace(java.util.List)}.
+ *
+ * @param key the text of the {@link org.hatask.TaskKey} argument, of any length and with any characters; null if the task has no key
+ * @param priority higher starts first; between {@code -MAX_PRIORITY} and {@link #MAX_PRIORITY}
+ * @param ordered whether the submitting node declared the task as {@linkplain TaskLimit#ordered ordered}, so that the store must record
+ *     the order of the commits
+ * @param predecessor the id of the task that was claimed when this task was {@linkplain TaskStore#replaceWaiting submitted to replace}
+ *     it, or null. This task is not claimed while its predecessor is LEASED or RUNNING
+ */
+public record TaskFlow(
+        @Nullable String key,
+        int priority,
+        boolean ordered,
+        @Nullable String predecessor) {
+
+    /** The highest priority. */
+    public static final int MAX_PRIORITY = FlowSettings.MAX_PRIORITY;
+
+    /** The maximum length of the key in a {@linkplain TaskRecord#summary summary}, in code points. */
+    public static final int MAX_SUMMARY_KEY = 200;
+
+    /** The values of a task without a key and with the default priority. */
+    public static final TaskFlow NONE = new TaskFlow(null, 0, false, null);
+
+    /**
+     * Validates the components.
+     *
+     * @throws IllegalArgumentException if the priority is out of range
+     */
+    public TaskFlow {
+        if (priority < -MAX_PRIORITY || priority > MAX_PRIORITY) {
+            throw new IllegalArgumentException(
+                    "The priority " + priority + " is not between " + -MAX_PRIORITY + " and " + MAX_PRIORITY);
+        }
+    }
+
+    TaskFlow summary() {
+        return key == null || key.codePointCount(0, key.length()) <= MAX_SUMMARY_KEY
+                ? this
+                : new TaskFlow(
+                        key.substring(0, key.offsetByCodePoints(0, MAX_SUMMARY_KEY)), priority, ordered, predecessor);
+    }
+}

@@ -1,0 +1,117 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+import java.util.Set;
+import org.hatask.DurableTask;
+import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects one page of tasks. The order is by submission time and then by id, both descending.
+ *
+ * @param task the task name, or null for all names
+ * @param states the states, or empty for all states
+ * @param key a {@linkplain TaskFlow#key task key} or an idempotency key, of at most {@value #MAX_KEY} characters; null for all tasks. If
+ *     several tasks have had one idempotency key, a store need only find the task that owns the key
+ * @param withSchedules whether the page also contains the records that have a recurrence
+ * @param after the position of the last task on the previous page, or null for the first page
+ * @param atMost the page size, 1 to {@value #MAX}
+ */
+public record TaskQuery(
+        @Nullable String task,
+        Set<TaskState> states,
+        @Nullable String key,
+        boolean withSchedules,
+        @Nullable Position after,
+        int atMost) {
+
+    /** The maximum page size. */
+    public static final int MAX = 1000;
+
+    /** The maximum length of a key. A {@linkplain TaskRecord#summary summary} contains a key of this length completely. */
+    public static final int MAX_KEY = TaskFlow.MAX_SUMMARY_KEY;
+
+    public TaskQuery {
+        states = Set.copyOf(states);
+        if (key != null && key.length() > MAX_KEY) {
+            throw new IllegalArgumentException(
+                    "The key must have at most " + MAX_KEY + " characters, not " + key.length());
+        }
+        if (atMost < 1 || atMost > MAX) {
+            throw new IllegalArgumentException("The page size must be 1 to " + MAX + ", not " + atMost);
+        }
+    }
+
+    /** Selects tasks with any key, and no schedules. */
+    public TaskQuery(@Nullable String task, Set<TaskState> states, @Nullable Position after, int atMost) {
+        this(task, states, null, false, after, atMost);
+    }
+
+    /** Returns whether the task belongs in the list. */
+    public boolean matches(TaskRecord candidate) {
+        return (!candidate.belongsToSchedule() || withSchedules && candidate.recurrence() != null)
+                && (key == null || key.equals(candidate.flow().key()) || key.equals(candidate.key()))
+                && (task == null || task.equals(candidate.task()))
+                && (states.isEmpty() || states.contains(candidate.state()))
+                && (after == null || after.isBefore(candidate));
+    }
+
+    /**
+     * Marks a position in a list. The position remains valid if its task is deleted.
+     *
+     * @param submittedAt the submission time of the task, truncated to milliseconds
+     * @param id the id of the task
+     */
+    public record Position(Instant submittedAt, String id) {
+
+        private static final String SEPARATOR = "~";
+
+        public Position {
+            submittedAt = StoredValues.time(submittedAt);
+        }
+
+        /** Returns the position of a record. */
+        public static Position of(TaskRecord task) {
+            return new Position(task.submittedAt(), task.id());
+        }
+
+        /** Returns the position of a task. */
+        public static Position of(DurableTask task) {
+            return new Position(task.submittedAt(), task.id());
+        }
+
+        /**
+         * Parses the result of {@link #toString}.
+         *
+         * @throws IllegalArgumentException if the text has another form
+         */
+        public static Position parse(String text) {
+            int end = text.indexOf(SEPARATOR);
+            if (end > 0 && end < text.length() - 1) {
+                try {
+                    return new Position(
+                            Instant.ofEpochMilli(Long.parseLong(text.substring(0, end))), text.substring(end + 1));
+                } catch (IllegalArgumentException e) {
+                    // The exception below describes the expected form.
+                }
+            }
+            throw new IllegalArgumentException(
+                    "'after' must be the value of 'next' from the previous page, for example 1700000000000" + SEPARATOR
+                            + "3f9a-d1 (milliseconds and a task id). Omit it for the first page.");
+        }
+
+        /**
+         * Returns whether this position comes before the task in a list. Lists are descending, so such a task is older.
+         */
+        boolean isBefore(TaskRecord other) {
+            int order = submittedAt.compareTo(other.submittedAt());
+            return order > 0 || order == 0 && id.compareTo(other.id()) > 0;
+        }
+
+        /** Returns the position in the form {@code <millis>~<id>}, for a URL. */
+        @Override
+        public String toString() {
+            return submittedAt.toEpochMilli() + SEPARATOR + id;
+        }
+    }
+}

@@ -1,0 +1,390 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import org.hatask.DurableTask;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the stored state of a durable task, which is a stored call of a task method. A store persists all components
+ * and calls the constructor to read a record back. A change is a new record, which replaces the stored one only if that
+ * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments, checkpoint
+ * and result are opaque texts of any Unicode characters.
+ *
+ * <p>An <em>attempt</em> is one try to execute the method on one node. A <em>schedule</em> is a task that runs
+ * repeatedly, and each of its <em>runs</em> may need several attempts. {@link TaskStore} defines <em>worker</em> and
+ * <em>claim</em>.
+ *
+ * @param id the unique id of the task
+ * @param version incremented by the store with every change; 0 before the submission
+ * @param task the name of the task
+ * @param signature the signature of the method at the submission
+ * @param arguments the serialized arguments
+ * @param state the state
+ * @param submittedAt the time of the submission
+ * @param submittedBy the id of the submitting node
+ * @param key the idempotency key, or null
+ * @param dueAt the earliest start of the next attempt
+ * @param expiresAt the end of the time to live, or null; see {@link #latestStart}
+ * @param maxAttempts how many attempts may fail or time out
+ * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry or a new run
+ *     of the schedule followed them
+ * @param failures how many attempts have failed or timed out after those earlier attempts
+ * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
+ * @param lease the worker that has claimed the task; null unless the task is LEASED or RUNNING
+ * @param cancelRequested whether the running attempt is to be cancelled
+ * @param attempts the attempts, oldest first. Only the first attempt and the newest ones are kept, at most {@value
+ *     #MAX_ATTEMPTS_KEPT} in total
+ * @param progress the latest progress text, or null
+ * @param checkpoint the serialized checkpoint for the next attempt, or null
+ * @param result the serialized result; null until the task has succeeded
+ * @param failure why the task or its last attempt failed, or why the task was parked; null otherwise
+ * @param endedAt when the state became final; null until then
+ * @param failedAt when a run failed permanently or was parked; null if none did, a run for the same or a later time
+ *     succeeded, or an operator dismissed the failure. While this time is set, the failure is <em>unresolved</em>: the
+ *     cluster status reports it, and retention does not delete the task
+ * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
+ * @param flow the key and the priority
+ * @param onFailure an opaque line of text that describes the failure handler, for nodes that do not declare the handler; null if the
+ *     task has none
+ */
+public record TaskRecord(
+        String id,
+        long version,
+        String task,
+        String signature,
+        String arguments,
+        TaskState state,
+        Instant submittedAt,
+        String submittedBy,
+        @Nullable String key,
+        Instant dueAt,
+        @Nullable Instant expiresAt,
+        int maxAttempts,
+        int attemptsBefore,
+        int failures,
+        int nodeDeaths,
+        @Nullable Lease lease,
+        boolean cancelRequested,
+        List<TaskAttempt> attempts,
+        @Nullable String progress,
+        @Nullable String checkpoint,
+        @Nullable String result,
+        @Nullable TaskFailure failure,
+        @Nullable Instant endedAt,
+        @Nullable Instant failedAt,
+        @Nullable StoredRecurrence recurrence,
+        TaskFlow flow,
+        @Nullable String onFailure) {
+
+    /** The maximum number of attempts in a record. */
+    public static final int MAX_ATTEMPTS_KEPT = 20;
+
+    /**
+     * The prefix of the signature of a {@linkplain #hasDormantSignature dormant} schedule. No node has such a
+     * signature, so no node claims the record.
+     */
+    public static final String DORMANT_PREFIX = "dormant:";
+
+    /** The idempotency key of a schedule. If the schedule has an id, a space and the id follow. */
+    public static final String SCHEDULE_KEY = "@scheduled";
+
+    /** The maximum length of a progress text, in characters. */
+    public static final int MAX_PROGRESS = 200;
+
+    /**
+     * Validates the components, and replaces control characters in texts that reach the log.
+     *
+     * @throws IllegalArgumentException if the components contradict each other, an identifier contains a control character, or a time is
+     *     not between 1970 and 9999
+     */
+    public TaskRecord {
+        attempts = List.copyOf(attempts);
+        // A stored record may lack the field.
+        flow = Objects.requireNonNullElse(flow, TaskFlow.NONE);
+        submittedAt = StoredValues.time(submittedAt);
+        dueAt = StoredValues.time(dueAt);
+        expiresAt = expiresAt == null ? null : StoredValues.time(expiresAt);
+        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
+        failedAt = failedAt == null ? null : StoredValues.time(failedAt);
+        Objects.requireNonNull(arguments);
+        // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
+        // cleaned.
+        check(
+                StoredValues.isOneLine(id) && StoredValues.isOneLine(task) && StoredValues.isOneLine(signature),
+                "its id, name or signature contains a control character");
+        submittedBy = StoredValues.oneLine(submittedBy);
+        progress = progress == null ? null : StoredValues.oneLine(progress);
+        check(state.isHeld() == (lease != null), "its lease does not match its state");
+        check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
+        check(state.isFinal() == (endedAt != null), "its end time does not match its state");
+    }
+
+    private static void check(boolean valid, String problem) {
+        if (!valid) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    /**
+     * Creates a PENDING task for submission.
+     *
+     * @param delay the time from {@code now} until the task is due
+     * @param timeToLive the time from {@code now} until the task expires, or null for no limit
+     */
+    public static TaskRecord submitted(
+            String id,
+            String task,
+            String signature,
+            String arguments,
+            Instant now,
+            String submittedBy,
+            @Nullable String key,
+            Duration delay,
+            @Nullable Duration timeToLive,
+            int maxAttempts) {
+        return new TaskRecord(
+                id,
+                0,
+                task,
+                signature,
+                arguments,
+                TaskState.PENDING,
+                now,
+                submittedBy,
+                key,
+                now.plus(delay),
+                timeToLive == null ? null : now.plus(timeToLive),
+                maxAttempts,
+                0,
+                0,
+                0,
+                null,
+                false,
+                List.of(),
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                TaskFlow.NONE,
+                null);
+    }
+
+    /** Returns the number of the last attempt, or 0 before the first. */
+    public int attempt() {
+        TaskAttempt last = lastAttempt();
+        return last == null ? 0 : last.number();
+    }
+
+    /** Returns the epoch of the last attempt, or 0 if there is none. */
+    public long epoch() {
+        TaskAttempt last = lastAttempt();
+        return last == null ? 0 : last.epoch();
+    }
+
+    /** Returns whether this worker has claimed the task. */
+    public boolean isHeldBy(String worker) {
+        return state.isHeld() && lease != null && lease.worker().equals(worker);
+    }
+
+    /** Returns whether the task waits, has reached its due time and has not expired. */
+    public boolean isDue(Instant now) {
+        return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT) && !dueAt.isAfter(now) && !isOutdated(now);
+    }
+
+    /**
+     * Returns whether this is the record of a schedule, which lists and counts of tasks omit. A removed schedule has no recurrence, and
+     * its record is CANCELLED.
+     */
+    public boolean belongsToSchedule() {
+        return recurrence != null || state == TaskState.CANCELLED && (key + " ").startsWith(SCHEDULE_KEY + " ");
+    }
+
+    /** Returns whether the task waits and its time to live is over. */
+    public boolean isOutdated(Instant now) {
+        Instant latestStart = latestStart();
+        return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT)
+                && latestStart != null
+                && !now.isBefore(latestStart);
+    }
+
+    /**
+     * Returns the time from which the next attempt may no longer start, or null if there is no such time. This is {@link #expiresAt},
+     * unless the last attempt was interrupted or lost: such an attempt is always continued, unless the task was replaced since.
+     */
+    public @Nullable Instant latestStart() {
+        TaskAttempt last = lastAttempt();
+        return last != null && last.number() > attemptsBefore && last.wasInterruptedOrLost() ? null : expiresAt;
+    }
+
+    /** Returns whether this is a schedule that keeps its state but does not run, because no node declares it under this name. */
+    public boolean hasDormantSignature() {
+        return signature.startsWith(DORMANT_PREFIX);
+    }
+
+    /**
+     * Returns the task as claimed by a worker, in the state LEASED. A store calls this through {@link ClaimRequest#claim}.
+     *
+     * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
+     */
+    public TaskRecord leasedTo(Lease holder) {
+        require(TaskState.PENDING, TaskState.RETRY_WAIT);
+        return with(version, TaskState.LEASED, holder, attempts, flow, onFailure);
+    }
+
+    /**
+     * Returns the task in the state RUNNING, with a new attempt. A store calls this through {@link ClaimRequest#claim}.
+     *
+     * @throws IllegalStateException unless the task is LEASED
+     */
+    public TaskRecord started(Instant now, long epoch, NodeLoss onNodeLoss) {
+        require(TaskState.LEASED);
+        List<TaskAttempt> newAttempts = new ArrayList<>(attempts);
+        newAttempts.add(
+                TaskAttempt.started(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
+        if (newAttempts.size() > MAX_ATTEMPTS_KEPT) {
+            // Drops the second attempt, because the first one is always kept.
+            newAttempts.remove(1);
+        }
+        return with(version, TaskState.RUNNING, lease, newAttempts, flow, onFailure);
+    }
+
+    /** Returns the same record with another version. */
+    public TaskRecord withVersion(long newVersion) {
+        return with(newVersion, state, lease, attempts, flow, onFailure);
+    }
+
+    /** Returns the same record with another key or priority. */
+    public TaskRecord withFlow(TaskFlow newFlow) {
+        return with(version, state, lease, attempts, newFlow, onFailure);
+    }
+
+    /** Returns the same record with another description of its failure handler, or with null for none. */
+    public TaskRecord withOnFailure(@Nullable String newOnFailure) {
+        return with(version, state, lease, attempts, flow, newOnFailure);
+    }
+
+    /**
+     * Returns the record without its payloads: arguments, result and serialized exception are left out, a checkpoint is empty,
+     * and a long {@linkplain TaskFlow#key task key} is cut.
+     * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
+     */
+    public TaskRecord summary() {
+        return new TaskRecord(
+                id,
+                -1,
+                task,
+                signature,
+                "",
+                state,
+                submittedAt,
+                submittedBy,
+                key,
+                dueAt,
+                expiresAt,
+                maxAttempts,
+                attemptsBefore,
+                failures,
+                nodeDeaths,
+                lease,
+                cancelRequested,
+                attempts,
+                progress,
+                checkpoint == null ? null : "",
+                null,
+                failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
+                endedAt,
+                failedAt,
+                recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""),
+                flow.summary(),
+                onFailure);
+    }
+
+    /** Returns the snapshot of the task that the public API exposes. */
+    public DurableTask view() {
+        String node = lease != null ? lease.nodeId() : lastNode();
+        return new DurableTask(
+                id,
+                task,
+                state,
+                attempt(),
+                submittedAt,
+                submittedBy,
+                dueAt,
+                endedAt,
+                node,
+                key,
+                progress,
+                failure == null ? null : failure.message());
+    }
+
+    /** Returns the id of the node of the last attempt, or null before the first attempt. */
+    public @Nullable String lastNode() {
+        TaskAttempt last = lastAttempt();
+        return last == null ? null : last.nodeId();
+    }
+
+    private @Nullable TaskAttempt lastAttempt() {
+        return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
+    }
+
+    /** Returns the name, id, state and attempt, for messages. */
+    @Override
+    public String toString() {
+        return task + " " + id + " (" + state + ", attempt " + attempt() + ")";
+    }
+
+    private void require(TaskState first, TaskState... others) {
+        EnumSet<TaskState> allowed = EnumSet.of(first, others);
+        if (!allowed.contains(state)) {
+            throw new IllegalStateException(
+                    "Task " + this + " cannot make this transition, because its state is not one of " + allowed);
+        }
+    }
+
+    private TaskRecord with(
+            long newVersion,
+            TaskState newState,
+            @Nullable Lease newLease,
+            List<TaskAttempt> newAttempts,
+            TaskFlow newFlow,
+            @Nullable String newOnFailure) {
+        return new TaskRecord(
+                id,
+                newVersion,
+                task,
+                signature,
+                arguments,
+                newState,
+                submittedAt,
+                submittedBy,
+                key,
+                dueAt,
+                expiresAt,
+                maxAttempts,
+                attemptsBefore,
+                failures,
+                nodeDeaths,
+                newLease,
+                cancelRequested,
+                newAttempts,
+                progress,
+                checkpoint,
+                result,
+                failure,
+                endedAt,
+                failedAt,
+                recurrence,
+                newFlow,
+                newOnFailure);
+    }
+}

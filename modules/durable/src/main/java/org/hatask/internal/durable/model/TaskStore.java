@@ -1,0 +1,389 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.hatask.BatchState;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every
+ * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
+ * see {@link #replace(List)}. Test an implementation with {@code org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest} from {@code
+ * ha-store-tests}, and also with {@code BatchConformanceTest} if the store supports batches.
+ *
+ * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>schedule</em> is a
+ * task that runs repeatedly. A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
+ * worker <em>claims</em> a task to reserve the task for itself. The registration has a <em>lease</em>: it expires
+ * unless the node renews it, and other workers may then take over the claimed tasks.
+ *
+ * <p>An implementation must be thread-safe. Methods may block. They throw {@link StoreUnavailableException} if the
+ * store does not respond in reasonable time, and the effect of the call is then unknown. Any other {@link
+ * org.hatask.TaskStoreException} means that the call had no effect. No argument or result is null. A record that cannot
+ * be read is left out of all results, logged once and counted in {@link #counts}.
+ */
+public interface TaskStore extends AutoCloseable {
+
+    /** Returns the time of the store's clock, in whole milliseconds. All times in records are written and compared by this clock. */
+    Instant now();
+
+    /** Returns whether all nodes of the cluster see the same data. */
+    default boolean isShared() {
+        return true;
+    }
+
+    /**
+     * Returns whether the store encrypts the application data in tasks, such as arguments and results, as {@code
+     * ha.task-store.encrypt} requires.
+     */
+    default boolean encrypts() {
+        return false;
+    }
+
+    /** Returns whether the record is within the store's size limit for one task. Must not block. */
+    boolean fits(TaskRecord record);
+
+    /**
+     * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
+     *
+     * @param tasks records with version 0 and new ids
+     * @return the stored record of each task, with its version and in the same order; for a known idempotency key, the earlier record
+     * @throws org.hatask.TaskStoreException if a task is too large, which the message names, or the store is full; no task is stored
+     */
+    List<TaskRecord> submit(List<TaskRecord> tasks);
+
+    /**
+     * Returns whether a call of {@link #submit} on the current thread would become part of the application's open
+     * transaction. If the result is false and the thread has a transaction, the engine calls {@code submit} only after
+     * the commit.
+     */
+    default boolean joinsTransaction() {
+        return false;
+    }
+
+    /** Returns the tasks with these ids, in any order. Unknown ids are left out. */
+    List<TaskRecord> find(Collection<String> ids);
+
+    /** Like {@link #find(Collection)}, but returns {@linkplain TaskRecord#summary summaries}, which omit the large values of a task. */
+    default List<TaskRecord> summaries(Collection<String> ids) {
+        return find(ids).stream().map(TaskRecord::summary).toList();
+    }
+
+    /** Returns the task with this name and idempotency key. Both are compared exactly. */
+    Optional<TaskRecord> find(String taskName, String idempotencyKey);
+
+    /**
+     * Replaces each task whose stored version equals the version of the given record, and increments the stored version by one.
+     *
+     * @return whether each task was replaced, in the same order
+     */
+    List<Boolean> replace(List<TaskRecord> changed);
+
+    // Workers
+
+    /**
+     * Registers a worker, which may then claim tasks.
+     *
+     * @param worker a new id of the form {@code <incarnation>.<number>}, where the incarnation identifies one run of a node
+     * @param lease the time from now after which {@link #expire} removes the worker
+     */
+    void register(String worker, Duration lease);
+
+    /**
+     * Renews the lease of a worker, so that the lease expires when the given duration has passed from now.
+     *
+     * @return false if the worker is not registered; other workers may then have claimed its tasks
+     */
+    boolean renew(String worker, Duration lease);
+
+    /** Removes the registration of the worker. Its claimed tasks become {@linkplain #abandoned abandoned}. */
+    void release(String worker);
+
+    /**
+     * Removes the registrations whose lease has expired.
+     *
+     * @param latestPlausibleTime a guard against clock jumps, not the expiry time. If the store's clock is later than
+     *     this time, the clock has jumped forward. Leases then only seem expired, so no registration may be removed
+     */
+    void expire(Instant latestPlausibleTime);
+
+    /** Returns the ids of the registered workers. */
+    Set<String> workers();
+
+    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that the worker has claimed. */
+    List<TaskRecord> heldBy(String worker);
+
+    /** Returns tasks claimed by a worker that is not registered. May return fewer than exist, if their payloads are large. */
+    List<TaskRecord> abandoned(int atMost);
+
+    /** Returns waiting tasks whose time to live has expired. May return fewer than exist, if their payloads are large. */
+    List<TaskRecord> outdated(int atMost);
+
+    /**
+     * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
+     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request {@linkplain ClaimRequest#matches matches} it. The store
+     * replaces each task atomically with {@link ClaimRequest#claim}, or with {@link TaskRecord#leasedTo} if it cannot record the start
+     * in the same write.
+     *
+     * @return the claimed tasks with their new versions; empty if the worker is not registered. A task is RUNNING if the start of its
+     *     attempt is already recorded, and LEASED if the task is only reserved and the engine must still record the start
+     */
+    List<TaskRecord> claim(ClaimRequest request);
+
+    /**
+     * Adds a listener that the store may call, on any thread, when tasks have changed. The listener returns quickly. This only reduces
+     * latency, because the engine also polls.
+     */
+    default void addListener(Runnable listener) {}
+
+    // Flow control
+
+    /**
+     * Returns whether the store implements flow control: {@link TaskFlow}, the limits of a {@link ClaimRequest}, and the other methods
+     * that refer to this one. Otherwise an application that declares a key, a priority or a limit for a stored task fails at startup.
+     */
+    default boolean supportsFlowControl() {
+        return false;
+    }
+
+    /**
+     * Stores a task that has an idempotency key, in place of the task that owns the key. Joins a transaction as {@link #submit} does.
+     * Called only if the store {@linkplain #supportsFlowControl supports flow control}.
+     *
+     * <ul>
+     *   <li>If the owner is PENDING or in RETRY_WAIT, it keeps its id and gets the arguments, due time, time to live, key and priority of
+     *       the given task, and a new set of attempts. Its progress, checkpoint and failure are cleared, and its predecessor stays.
+     *   <li>Otherwise the given task is stored and becomes the owner. If the former owner is LEASED or RUNNING, it is recorded as the
+     *       {@linkplain TaskFlow#predecessor predecessor}. A former owner that has never started passes on its own
+     *       predecessor.
+     * </ul>
+     *
+     * @param task a record with version 0 and a new id
+     * @return the stored record that now owns the key
+     */
+    default TaskRecord replaceWaiting(TaskRecord task) {
+        throw new UnsupportedOperationException("This task store has no flow control");
+    }
+
+    /** Returns the values that operators have set, by the name of the limit. */
+    default Map<String, LimitOverride> limitOverrides() {
+        return Map.of();
+    }
+
+    /**
+     * Stores an operator's values for a limit. Called only if the store {@linkplain #supportsFlowControl supports flow control}.
+     *
+     * @param override null to restore the declared values
+     */
+    default void overrideLimit(String name, @Nullable LimitOverride override) {
+        throw new UnsupportedOperationException("This task store has no flow control");
+    }
+
+    // Failure handlers
+
+    /**
+     * Returns whether the store keeps {@link TaskRecord#onFailure} and implements {@link #replace(List, Map)}. Otherwise an application
+     * that declares a failure handler fails at startup.
+     */
+    default boolean supportsFailureHandlers() {
+        return false;
+    }
+
+    /**
+     * Works like {@link #replace(List)}, and stores a new task together with some of the changes. The new task is stored if and only if
+     * its change is stored, even if the process dies during the call. Never joins a transaction of the application.
+     *
+     * @param changed records with different ids
+     * @param handlers the new tasks, by the id of the changed task. They have version 0, new ids and no idempotency key, and are stored
+     *     regardless of their size
+     */
+    default List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
+        throw new UnsupportedOperationException("This task store has no failure handlers");
+    }
+
+    // Batches
+
+    /**
+     * Returns whether the store implements the methods for batches. The engine calls them only then. Otherwise an application that
+     * declares a {@code then} task fails at startup.
+     */
+    default boolean supportsBatches() {
+        return false;
+    }
+
+    /**
+     * Makes all writes of the change or none. The writes are made only if the stored batch has the version of {@link BatchChange#batch},
+     * or if that version is 0 and no batch has the id. The stored version is then one higher. Never joins the application's transaction.
+     *
+     * @return whether the writes were made
+     */
+    default boolean changeBatch(BatchChange change) {
+        throw new UnsupportedOperationException("This task store has no batches");
+    }
+
+    /**
+     * Inserts a batch with version 1. Joins a transaction as {@link #submit} does.
+     *
+     * @param batch a record with version 0 and a new id
+     */
+    default void submitBatch(BatchRecord batch) {
+        changeBatch(BatchChange.of(batch));
+    }
+
+    /** Deletes the batch if the stored version equals that of the given record. The engine has deleted its chunks and tasks before. */
+    default void deleteBatch(BatchRecord batch) {}
+
+    /** Returns the batches with these ids, in any order. Unknown ids are left out. */
+    default List<BatchRecord> findBatches(Collection<String> ids) {
+        return List.of();
+    }
+
+    /**
+     * Returns the batches with the earliest {@link BatchRecord#checkAt}, the earliest first. Every node calls this once a second. Batches
+     * that cannot be read must not keep later batches out of the result.
+     *
+     * @param until the latest {@code checkAt} to return
+     */
+    default List<BatchRecord> dueBatches(Instant until, int atMost) {
+        return List.of();
+    }
+
+    /**
+     * Returns one page of batches, in descending order of {@link BatchRecord#createdAt} and then of the id.
+     *
+     * @param states the states to select, or an empty set for all states
+     * @param after the creation time and the id of the last batch on the previous page, or null for the first page
+     */
+    default List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        return List.of();
+    }
+
+    /**
+     * Counts the batches with this {@link BatchRecord#owner} by state, exactly and without zeros. An owner has at most 5,000 batches. A
+     * batch that this node only cannot decrypt counts with its state, and a corrupt batch counts as FAILED.
+     */
+    default Map<BatchState, Integer> countBatches(String owner) {
+        return Map.of();
+    }
+
+    /** Returns the text of a {@linkplain BatchChange chunk}, or an empty value if the chunk does not exist or cannot be read. */
+    default Optional<String> chunk(String batchId, int number) {
+        return Optional.empty();
+    }
+
+    /**
+     * Counts the tasks whose ids are those of the {@linkplain BatchIds#child children} in a range of at most 5,000 indexes. Each task must
+     * be counted exactly once, even while it changes. A task that this node only cannot decrypt counts with its state. A task that is
+     * known to be corrupt is not counted, and the engine regards it as failed.
+     *
+     * @param from the first index
+     * @param to the index after the last one
+     */
+    default ChildCounts countChildren(String batchId, int from, int to) {
+        throw new UnsupportedOperationException("This task store has no batches");
+    }
+
+    // Operators
+
+    /** Stops all claims of tasks with this name. Does nothing if the name is already paused. */
+    void pause(String taskName);
+
+    /** Allows claims of tasks with this name again. Does nothing if the name is not paused. */
+    void resume(String taskName);
+
+    /** Returns the paused task names. */
+    Set<String> paused();
+
+    /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
+    TaskCounts counts();
+
+    /**
+     * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and signature and in any order. The engine calls this every
+     * few seconds. A store may stop each count at {@link TaskCounts#CAP}.
+     */
+    List<WaitingTasks> waiting();
+
+    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, the last submitted first. */
+    List<TaskRecord> list(TaskQuery query);
+
+    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
+    List<TaskRecord> schedules(int atMost);
+
+    /** Returns the oldest {@linkplain TaskRecord#failedAt unresolved failures} of each task name, in no order. Polled by every node. */
+    List<FailedRun> failedRuns(int atMostPerName);
+
+    /**
+     * Returns the ids of the tasks with this name whose records cannot be read and therefore halt an {@linkplain TaskLimit#ordered ordered}
+     * key. Polled by every node for each ordered name.
+     */
+    default List<String> quarantined(String taskName, int atMost) {
+        return List.of();
+    }
+
+    /**
+     * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
+     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay, and so do the {@linkplain BatchIds#batchOf members of a batch},
+     * which only {@link #changeBatch} deletes.
+     *
+     * @return the number of deleted tasks
+     */
+    int prune(Instant endedBefore, int atMost);
+
+    /**
+     * Does a bounded amount of the store's own maintenance. Every node calls this method from time to time.
+     *
+     * @return whether more may be left to do
+     */
+    default boolean runMaintenance() {
+        return false;
+    }
+
+    /**
+     * Does a small batch of the background work for encryption keys. The work has two parts: counting the tasks that
+     * this node cannot decrypt (see {@link #withoutKey}), and encrypting tasks again with the current encryption key.
+     * Every node calls this method every few seconds.
+     *
+     * @return whether more work remains, so that the method should be called again immediately
+     */
+    default boolean checkKeys() {
+        return false;
+    }
+
+    /**
+     * Returns how many unfinished tasks this node cannot decrypt because it lacks their encryption key, as last counted
+     * by {@link #checkKeys}. Must not block.
+     */
+    default long withoutKey() {
+        return 0;
+    }
+
+    // Activity
+
+    /** Returns whether the store implements {@link #saveActivity} and {@link #activity}. Otherwise the console shows no history of tasks. */
+    default boolean supportsActivity() {
+        return false;
+    }
+
+    /**
+     * Stores the record in place of a record with the same minute and source, and deletes old records of all sources. A node that
+     * executes tasks calls this every few seconds.
+     *
+     * @param keptFrom the earliest minute to keep
+     */
+    default void saveActivity(ActivityRecord record, Instant keptFrom) {}
+
+    /** Returns the records of this minute and of later minutes, the latest minute first. */
+    default List<ActivityRecord> activity(Instant from, int atMost) {
+        return List.of();
+    }
+
+    /** Releases the resources of the store, but not those that it was given, such as a data source. */
+    @Override
+    void close();
+}

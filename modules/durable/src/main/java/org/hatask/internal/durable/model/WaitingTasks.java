@@ -1,0 +1,44 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Holds the number of waiting tasks that have the same task name and method signature.
+ *
+ * @param task the name of the tasks
+ * @param signature the signature of the method at the submission
+ * @param count the number of tasks that are PENDING or in RETRY_WAIT, even if paused or not due; at least 1. A store
+ *     may stop counting at {@link TaskCounts#CAP}
+ * @param due how many of the waiting tasks have reached their due time. A store may stop counting at {@link TaskCounts#CAP}
+ */
+public record WaitingTasks(String task, String signature, long count, long due) {
+
+    /**
+     * Replaces control characters in the name and the signature, because both may be logged. A store can count tasks
+     * without creating a {@link TaskRecord}, whose constructor would reject such characters.
+     */
+    public WaitingTasks {
+        task = StoredValues.oneLine(task);
+        signature = StoredValues.oneLine(signature);
+    }
+
+    /** Counts the waiting tasks in the stream, for a store that has them in memory. */
+    public static List<WaitingTasks> count(Stream<TaskRecord> tasks, Instant now) {
+        // A task waits if it is open and no worker has claimed it ("held").
+        return sum(tasks.filter(task -> task.state().isOpen() && !task.state().isHeld())
+                .map(task -> new WaitingTasks(
+                        task.task(), task.signature(), 1, task.dueAt().isAfter(now) ? 0 : 1)));
+    }
+
+    /** Adds up the parts that have the same name and signature. */
+    public static List<WaitingTasks> sum(Stream<WaitingTasks> parts) {
+        return List.copyOf(parts.collect(Collectors.toMap(
+                        part -> List.of(part.task, part.signature),
+                        part -> part,
+                        (a, b) -> new WaitingTasks(a.task, a.signature, a.count + b.count, a.due + b.due)))
+                .values());
+    }
+}

@@ -1,0 +1,1396 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.cancel;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.dismissed;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.dormant;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.expired;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.failed;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.interrupted;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.lost;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.removed;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.reported;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.schedule;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.BinaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Checks that a {@link TaskStore} keeps its contract. Extend this JUnit class for a custom store:
+ *
+ * <pre>{@code
+ * class FileTaskStoreTest extends TaskStoreConformanceTest {
+ *     @TempDir Path directory;
+ *
+ *     protected TaskStore newStore() { return new FileTaskStore(directory); }
+ *     protected TaskStore sameStore() { return new FileTaskStore(directory); }
+ * }
+ * }</pre>
+ *
+ * <p>The store must accept a payload of 5,000 characters and reject one of 2,000,000. Its clock must advance in real time. Several
+ * threads use the store at once.
+ */
+@NullMarked
+@Timeout(120)
+public abstract class TaskStoreConformanceTest {
+
+    static final Duration LEASE = Duration.ofSeconds(60);
+    static final String SIGNATURE = "(java.lang.String)void";
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(), NodeLoss.RERUN);
+    static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
+
+    private TaskStore store;
+
+    /** Creates the tests. */
+    protected TaskStoreConformanceTest() {}
+
+    /** Creates an empty store, never null. Called before each test, and the store is closed after the test. */
+    protected abstract TaskStore newStore();
+
+    /**
+     * Opens the data of the latest {@link #newStore} again, as another node would. A store that cannot be shared returns that same
+     * instance. This method may be called on several threads at once, and the tests close the result.
+     */
+    protected abstract TaskStore sameStore();
+
+    /** Returns the time by which the store decides which tasks are due. Override this if {@link TaskStore#now} is only an estimate. */
+    protected Instant exactTime() {
+        return store.now();
+    }
+
+    /** Returns the store that {@link #newStore} has created for the current test. */
+    protected final TaskStore storeUnderTest() {
+        return store;
+    }
+
+    @BeforeEach
+    void open() {
+        store = newStore();
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    // Submitting and finding
+
+    @Test
+    void aSubmittedTaskIsStoredUnchanged() {
+        TaskRecord task = task("mail").build(store);
+        TaskRecord kept = submit(task);
+        assertThat(kept.withVersion(0)).isEqualTo(task);
+        assertThat(find(task.id())).isEqualTo(kept);
+        assertThat(find(task.id()).version()).isEqualTo(kept.version());
+    }
+
+    @Test
+    void everyComponentOfARecordIsStored() {
+        TaskRecord kept = submit(task("mail")
+                .key("order 7 / ü€😀'\"\\")
+                .delay(Duration.ZERO)
+                .timeToLive(Duration.ofHours(1))
+                .maxAttempts(3)
+                .build(store));
+        register("w.1");
+        TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
+        TaskRecord running = change(leased.started(store.now(), 42, NodeLoss.RERUN));
+        TaskRecord reported = change(reported(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
+        TaskRecord failed = change(failed(
+                reported,
+                store.now(),
+                new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
+                Duration.ofMillis(1)));
+        assertThat(failed.state()).isEqualTo(TaskState.RETRY_WAIT);
+        TaskRecord again =
+                change(change(failed.leasedTo(new Lease("w.1", "n1"))).started(store.now(), 43, NodeLoss.RERUN));
+        TaskRecord asked = change(cancel(again, store.now()));
+        assertThat(asked.cancelRequested()).isTrue();
+        TaskRecord done = change(succeeded(asked, store.now(), "\"ü€😀\""));
+        assertThat(done.attempts()).hasSize(2);
+        assertThat(done.endedAt()).isNotNull();
+    }
+
+    @Test
+    void flowValuesAreStoredUnchangedAndASummaryCutsALongKey() {
+        assumeTrue(store.supportsFlowControl());
+        List<TaskRecord> tasks = Stream.of("", "a\0%00%25 ü€😀 ", "😀\0".repeat(5000), "%".repeat(300))
+                .map(key -> task("mail").build(store).withFlow(new TaskFlow(key, -7, true, "former")))
+                .toList();
+        for (TaskRecord kept : store.submit(tasks)) {
+            assertThat(find(kept.id())).isEqualTo(kept);
+            assertThat(store.summaries(List.of(kept.id()))).containsExactly(kept.summary());
+            change(cancel(kept.withFlow(new TaskFlow(kept.flow().key(), 8, true, "former")), store.now()));
+        }
+        assertThat(tasks.get(2).summary().flow().key()).isEqualTo("😀\0".repeat(100));
+    }
+
+    @Test
+    void flowOverridesAreSharedChangedAndRemoved() {
+        assumeTrue(store.supportsFlowControl());
+        LimitOverride slow = new LimitOverride(null, new Rate(100, Duration.ofDays(366)));
+        store.overrideLimit("erp", new LimitOverride(5, null));
+        store.overrideLimit("ERP", new LimitOverride(1, null));
+        store.overrideLimit("shop", slow);
+        store.overrideLimit("erp", slow);
+        store.overrideLimit("shop", null);
+        store.overrideLimit("unknown", null);
+        try (OtherView other = new OtherView()) {
+            assertThat(other.store.limitOverrides()).isEqualTo(Map.of("erp", slow, "ERP", new LimitOverride(1, null)));
+        }
+    }
+
+    @Test
+    void aScheduleIsStoredUnchangedAndIsNotCountedBetweenItsRuns() {
+        TaskRecord task = schedule(task("mail").key("schedule").build(store));
+
+        TaskRecord kept = submit(task);
+
+        assertThat(kept.withVersion(0)).isEqualTo(task);
+        assertThat(store.find("mail", "schedule")).contains(kept);
+        assertThat(store.counts().byState()).containsEntry(TaskState.PENDING, 0L);
+        change(dormant(kept));
+    }
+
+    @Test
+    void tasksAreListedByAnyStates() {
+        register("w.1");
+        Lease lease = new Lease("w.1", "n1");
+        TaskRecord pending = submit(task("mail").build(store));
+        TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(lease));
+        TaskRecord running = change(
+                change(submit(task("mail").build(store)).leasedTo(lease)).started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord cancelled = change(cancel(submit(task("mail").build(store)), store.now()));
+        submit(task("bill").build(store));
+        List<TaskRecord> all = List.of(pending, leased, running, cancelled);
+        for (Set<TaskState> states : List.of(
+                Set.of(TaskState.PENDING),
+                Set.of(TaskState.LEASED, TaskState.RUNNING),
+                Set.of(TaskState.RUNNING, TaskState.CANCELLED),
+                Set.of(TaskState.CANCELLED),
+                Set.of(TaskState.PARKED, TaskState.RETRY_WAIT),
+                Set.of(TaskState.values()))) {
+            List<TaskRecord> wanted = all.stream()
+                    .filter(task -> states.contains(task.state()))
+                    .map(TaskRecord::summary)
+                    .toList();
+            assertThat(store.list(new TaskQuery("mail", states, null, 10))).containsExactlyInAnyOrderElementsOf(wanted);
+        }
+    }
+
+    @Test
+    void unknownTasksAreMissing() {
+        TaskRecord task = submit(task("mail").build(store));
+        assertThat(store.find(List.of("no-such", task.id()))).containsExactly(task);
+        assertThat(store.find(List.of())).isEmpty();
+    }
+
+    @Test
+    void anotherNodeSeesWhatWasSubmitted() {
+        TaskRecord task = submit(task("mail").build(store));
+        try (OtherView other = new OtherView()) {
+            eventually(() -> assertThat(other.store.find(List.of(task.id()))).containsExactly(task));
+        }
+    }
+
+    @Test
+    void manyAreSubmittedAtOnceInTheirOrder() {
+        List<TaskRecord> tasks = IntStream.range(0, 50)
+                .mapToObj(i -> task("mail")
+                        .key(i % 2 == 0 ? "k" + i : null)
+                        .arguments("[\"" + i + " ü€😀 {,} \\\"\"]")
+                        .timeToLive(i % 3 == 0 ? Duration.ofHours(i + 1) : null)
+                        .maxAttempts(i + 1)
+                        .build(store))
+                .toList();
+        List<TaskRecord> kept = store.submit(tasks);
+        assertThat(kept.stream().map(task -> task.withVersion(0))).isEqualTo(tasks);
+        assertThat(store.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(kept);
+    }
+
+    @Test
+    void theSameKeyFindsTheFirstSubmission() {
+        TaskRecord first = submit(task("mail").key("k").build(store));
+        assertThat(submit(task("mail").key("k").build(store))).isEqualTo(first);
+        assertThat(submit(task("bill").key("k").build(store)).id()).isNotEqualTo(first.id());
+        assertThat(submit(task("mail").key("K").build(store)).id()).isNotEqualTo(first.id());
+        assertThat(submit(task("mail").key("k ").build(store)).id()).isNotEqualTo(first.id());
+    }
+
+    @Test
+    void aTaskIsFoundByItsNameAndKeyForAsLongAsItIsKept() {
+        TaskRecord first = submit(task("mail").key("ü€😀 k").build(store));
+        TaskRecord other = submit(task("bill").key("ü€😀 k").build(store));
+        submit(task("mail").build(store));
+        assertThat(store.find("mail", "ü€😀 k")).contains(first);
+        assertThat(store.find("bill", "ü€😀 k")).contains(other);
+        for (String key : List.of("ü€😀 K", "ü€😀 k ", "", "\0", "x".repeat(1000))) {
+            assertThat(store.find("mail", key)).isEmpty();
+        }
+        assertThat(store.find("nobody", "ü€😀 k")).isEmpty();
+        try (OtherView view = new OtherView()) {
+            assertThat(view.store.find("mail", "ü€😀 k")).contains(first);
+        }
+        TaskRecord cancelled = change(cancel(first, store.now()));
+        store.runMaintenance();
+        assertThat(store.find("mail", "ü€😀 k")).contains(cancelled);
+        assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
+        assertThat(store.find("mail", "ü€😀 k")).isEmpty();
+        assertThat(store.find("bill", "ü€😀 k")).contains(other);
+    }
+
+    @Test
+    void theSameKeyTwiceInOneSubmissionIsOneTask() {
+        List<TaskRecord> kept = store.submit(List.of(
+                task("mail").key("k").build(store),
+                task("mail").build(store),
+                task("mail").key("k").build(store)));
+        assertThat(kept.get(2)).isEqualTo(kept.get(0));
+        assertThat(kept.get(1).id()).isNotEqualTo(kept.get(0).id());
+        assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(2);
+    }
+
+    @Test
+    void theSameKeyFindsAFinalTaskToo() {
+        TaskRecord first = submit(task("mail").key("k").build(store));
+        TaskRecord cancelled = change(cancel(first, store.now()));
+        assertThat(submit(task("mail").key("k").build(store))).isEqualTo(cancelled);
+    }
+
+    @Test
+    void concurrentSubmittersEachGetTheirOwnStoredTask() {
+        List<TaskRecord> tasks = IntStream.range(0, 24)
+                .mapToObj(i -> (i % 2 == 0 ? task("mail") : task("bill").timeToLive(Duration.ofHours(i))).build(store))
+                .toList();
+
+        List<CompletableFuture<TaskRecord>> kept = tasks.stream()
+                .map(task -> CompletableFuture.supplyAsync(() -> submit(task), work -> new Thread(work).start()))
+                .toList();
+
+        assertThat(kept)
+                .map(CompletableFuture::join)
+                .allMatch(task -> task.equals(find(task.id())))
+                .map(task -> task.withVersion(0))
+                .isEqualTo(tasks);
+    }
+
+    @Test
+    void concurrentSubmissionsWithOneKeyStoreOneTask() throws Exception {
+        List<TaskRecord> kept = inParallel(8, i -> submit(task("mail").key("k").build(store)));
+        assertThat(kept).extracting(TaskRecord::id).containsOnly(kept.get(0).id());
+        assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(1);
+    }
+
+    @Test
+    void aTooLargeTaskRejectsItsWholeSubmission() {
+        TaskRecord small = task("mail").build(store);
+        TaskRecord large =
+                task("mail").arguments("[\"" + "x".repeat(2_000_000) + "\"]").build(store);
+        assertThat(store.fits(small)).isTrue();
+        assertThat(store.fits(large)).isFalse();
+        assertThatExceptionOfType(TaskStoreException.class)
+                .isThrownBy(() -> store.submit(List.of(small, large)))
+                .withMessageContaining("mail");
+        assertThat(store.find(List.of(small.id(), large.id()))).isEmpty();
+        assertThat(store.counts().byState().get(TaskState.PENDING)).isZero();
+    }
+
+    // Changing
+
+    @Test
+    void onlyTheNewestVersionCanBeChanged() {
+        TaskRecord task = submit(task("mail").build(store));
+        TaskRecord cancelled = change(cancel(task, store.now()));
+        assertThat(cancelled.version()).isEqualTo(task.version() + 1);
+        assertThat(store.replace(List.of(task.leasedTo(new Lease("w.1", "n1")))))
+                .containsExactly(false);
+        assertThat(find(task.id())).isEqualTo(cancelled);
+    }
+
+    @Test
+    void changesInOneCallSucceedOrFailIndependently() {
+        TaskRecord a = submit(task("mail").build(store));
+        TaskRecord b = submit(task("mail").build(store));
+        TaskRecord c = submit(task("mail").build(store));
+        change(cancel(b, store.now()));
+        assertThat(store.replace(List.of(cancel(a, store.now()), cancel(b, store.now()), cancel(c, store.now()))))
+                .containsExactly(true, false, true);
+    }
+
+    @Test
+    void aTaskThatIsNotStoredCannotBeChanged() {
+        TaskRecord task = task("mail").build(store).withVersion(1);
+        assertThat(store.replace(List.of(cancel(task, store.now())))).containsExactly(false);
+        assertThat(store.find(List.of(task.id()))).isEmpty();
+    }
+
+    @Test
+    void exactlyOneConcurrentChangeWins() throws Exception {
+        TaskRecord task = submit(task("mail").build(store));
+        List<Boolean> won = inParallel(8, i -> store.replace(List.of(task.leasedTo(new Lease("w." + i, "n" + i))))
+                .get(0));
+        assertThat(won).containsOnlyOnce(true);
+        assertThat(find(task.id()).lease()).isEqualTo(new Lease("w." + won.indexOf(true), "n" + won.indexOf(true)));
+    }
+
+    // Failure handlers
+
+    @Test
+    void theDescriptionOfAFailureHandlerIsKeptAndCanChange() {
+        assumeTrue(store.supportsFailureHandlers());
+        TaskRecord task = submit(task("mail").build(store).withOnFailure("first"));
+        assertThat(store.summaries(List.of(task.id())).get(0).onFailure()).isEqualTo("first");
+
+        register("w.1");
+        TaskRecord claimed = store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"),
+                        Map.of("mail", new ClaimRequest.Claimable(task.signature(), 0, Set.of(), NodeLoss.RERUN)),
+                        Duration.ZERO,
+                        1,
+                        false))
+                .get(0);
+        assertThat(claimed.onFailure()).isEqualTo("first");
+        change(succeeded(change(claimed.withOnFailure("zweiter ä")), store.now(), "1"));
+    }
+
+    @Test
+    void aHandlerIsStoredOnlyWithItsChange() {
+        assumeTrue(store.supportsFailureHandlers());
+        List<TaskRecord> tasks = Stream.generate(() -> start(submit(task("mail").build(store))))
+                .limit(4)
+                .toList();
+        List<TaskRecord> handlers =
+                Stream.generate(() -> task("alert").build(store)).limit(3).toList();
+        change(cancel(tasks.get(1), store.now()));
+
+        List<Boolean> replaced = store.replace(
+                List.of(
+                        SampleRecords.failedForGood(tasks.get(0), store.now()),
+                        SampleRecords.failedForGood(tasks.get(1), store.now()),
+                        SampleRecords.parked(tasks.get(2), store.now(), "unreadable"),
+                        succeeded(tasks.get(3), store.now(), "1")),
+                Map.of(
+                        tasks.get(0).id(),
+                        handlers.get(0),
+                        tasks.get(1).id(),
+                        handlers.get(1),
+                        tasks.get(2).id(),
+                        handlers.get(2)));
+
+        assertThat(replaced).containsExactly(true, false, true, true);
+        assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
+                .containsExactlyInAnyOrder(
+                        handlers.get(0).withVersion(1), handlers.get(2).withVersion(1));
+    }
+
+    @Test
+    void concurrentFailuresOfOneTaskStoreOneHandler() throws Exception {
+        assumeTrue(store.supportsFailureHandlers());
+        TaskRecord task = submit(task("mail").build(store));
+        List<TaskRecord> handlers =
+                Stream.generate(() -> task("alert").build(store)).limit(8).toList();
+
+        List<Boolean> won = inParallel(8, i -> store.replace(
+                        List.of(SampleRecords.expired(task, store.now())), Map.of(task.id(), handlers.get(i)))
+                .get(0));
+
+        assertThat(won).containsOnlyOnce(true);
+        assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
+                .containsExactly(handlers.get(won.indexOf(true)).withVersion(1));
+    }
+
+    // Workers
+
+    @Test
+    void aWorkerThatIsNotRegisteredCannotRenew() {
+        assertThat(store.renew("w.1", LEASE)).isFalse();
+        register("w.1");
+        assertThat(store.renew("w.1", LEASE)).isTrue();
+        assertThat(store.workers()).containsExactly("w.1");
+        store.release("w.1");
+        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.workers()).isEmpty();
+    }
+
+    @Test
+    void aWorkerIsExpiredWhenItsLeaseHasRunOut() {
+        registerBriefly("w.1", Duration.ofMillis(200));
+        register("w.2");
+        eventually(() -> {
+            store.expire(store.now().plusSeconds(60));
+            assertThat(store.workers()).containsExactly("w.2");
+        });
+        assertThat(store.renew("w.1", LEASE)).isFalse();
+    }
+
+    @Test
+    void aWorkerThatRenewsLateButBeforeItIsExpiredGoesOn() {
+        registerBriefly("w.1", Duration.ofMillis(1));
+        Instant start = store.now();
+        eventually(() -> assertThat(store.now()).isAfter(start.plusMillis(5)));
+        assertThat(store.renew("w.1", LEASE)).isTrue();
+        store.expire(store.now().plusSeconds(60));
+        assertThat(store.workers()).containsExactly("w.1");
+    }
+
+    @Test
+    void theTasksOfAReleasedWorkerAreAbandoned() {
+        register("w.1");
+        register("w.2");
+        TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+        TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
+                .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord others = change(submit(task("mail").build(store)).leasedTo(new Lease("w.2", "n2")));
+        submit(task("mail").build(store));
+        assertThat(store.heldBy("w.1"))
+                .as("heldBy returns summaries")
+                .containsExactlyInAnyOrder(leased.summary(), running.summary());
+        assertThat(store.abandoned(10)).isEmpty();
+        store.release("w.1");
+        eventually(() -> assertThat(store.abandoned(10))
+                .as("abandoned returns complete records")
+                .containsExactlyInAnyOrder(leased, running));
+        assertThat(store.abandoned(1)).hasSize(1);
+        assertThat(store.heldBy("w.2")).containsExactly(others.summary());
+        change(released(leased, store.now()));
+        assertThat(store.abandoned(10)).containsExactly(running);
+        change(lost(running, store.now(), "gone"));
+        assertThat(store.abandoned(10)).isEmpty();
+    }
+
+    @Test
+    void aFinishedTaskIsNotClaimedByAnyWorker() {
+        register("w.1");
+        TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
+                .started(store.now(), 0, NodeLoss.RERUN));
+        change(succeeded(running, store.now(), "1"));
+        assertThat(store.heldBy("w.1")).isEmpty();
+    }
+
+    @Test
+    void summariesHaveNoPayloadsAndCannotReplaceATask() {
+        register("w.1");
+        String large = "\"" + "x".repeat(5000) + "\"";
+        String message = "odd ,\"error\":\" " + "\u0001".repeat(400) + ",";
+        TaskRecord running = change(
+                change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
+                                .leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord failed = change(failed(
+                change(reported(running, "half", "7")),
+                store.now(),
+                new TaskFailure(TaskFailure.Kind.THREW, message, large),
+                Duration.ofHours(1)));
+
+        TaskRecord summary = store.list(new TaskQuery(null, Set.of(), null, 1)).get(0);
+
+        assertThat(store.summaries(List.of(failed.id()))).containsExactly(summary);
+        assertThat(summary.view()).isEqualTo(failed.view());
+        assertThat(summary.arguments()).isEmpty();
+        assertThat(summary.checkpoint()).isEmpty();
+        assertThat(summary.failure()).isEqualTo(new TaskFailure(TaskFailure.Kind.THREW, message, null));
+        assertThat(store.replace(List.of(cancel(summary, store.now())))).containsExactly(false);
+        assertThat(find(failed.id())).isEqualTo(failed);
+    }
+
+    @Test
+    void schedulesInAnyStateAreNeitherListedNorCountedAsTasks() {
+        register("w.1");
+        Instant now = store.now();
+        TaskRecord task = submit(task("mail").at(now.minusSeconds(9)).build(store));
+        List<TaskRecord> schedules = Stream.of("", " dormant", " running", " retrying", " removed")
+                .map(id -> submit(schedule(task("mail")
+                        .key(TaskRecord.SCHEDULE_KEY + id)
+                        .maxAttempts(2)
+                        .build(store))))
+                .toList();
+        Lease lease = new Lease("w.1", "n1");
+        change(dormant(schedules.get(1)));
+        TaskRecord running = change(schedules.get(2).leasedTo(lease).started(now, 0, NodeLoss.RERUN));
+        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        change(failed(schedules.get(3).leasedTo(lease).started(now, 0, NodeLoss.RERUN), now, why, Duration.ofHours(1)));
+        change(removed(schedules.get(4), now));
+
+        for (int round = 0; round < 2; round++) {
+            assertThat(store.list(new TaskQuery(null, Set.of(), null, 1))).containsExactly(task.summary());
+            assertThat(store.counts().byTask()).isEqualTo(Map.of("mail", Map.of(TaskState.PENDING, 1L)));
+            store.runMaintenance();
+        }
+        assertThat(store.counts().claimedSchedules()).isEqualTo(Map.of("mail", 1L));
+        assertThat(store.list(new TaskQuery(null, Set.of(), null, true, null, 10)))
+                .hasSize(5);
+        assertThat(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, true, null, 10)))
+                .containsExactly(running.summary());
+    }
+
+    @Test
+    void schedulesAreListedInEveryStateWithoutOtherTasks() {
+        register("w.1");
+        Instant now = store.now();
+        List<TaskRecord> schedules = IntStream.range(0, 3)
+                .mapToObj(i -> submit(schedule(task("name" + i % 2)
+                        .at(now.minusSeconds(i))
+                        .key("schedule" + " " + i)
+                        .maxAttempts(2)
+                        .build(store))))
+                .toList();
+        Lease lease = new Lease("w.1", "n1");
+        TaskRecord leased = change(schedules.get(1).leasedTo(lease));
+        TaskRecord retrying = change(failed(
+                change(change(schedules.get(2).leasedTo(lease)).started(now, 0, NodeLoss.RERUN)),
+                now,
+                new TaskFailure(TaskFailure.Kind.THREW, "no", null),
+                Duration.ofHours(1)));
+        submit(task("name0").build(store));
+        change(submit(task("name0").build(store)).leasedTo(lease));
+
+        assertThat(store.schedules(10))
+                .containsExactly(schedules.get(0).summary(), leased.summary(), retrying.summary());
+        assertThat(store.schedules(1)).containsExactly(schedules.get(0).summary());
+    }
+
+    // Claims
+
+    @Test
+    void expiredTasksAtTheHeadOfAQueueDoNotBlockIt() {
+        register("w.1");
+        store.submit(IntStream.range(0, 400)
+                .mapToObj(i -> task("mail")
+                        .at(store.now().minusSeconds(60))
+                        .timeToLive(Duration.ofSeconds(1))
+                        .build(store))
+                .toList());
+        TaskRecord live = submit(task("mail").at(store.now().minusSeconds(5)).build(store));
+
+        assertThat(store.claim(request("w.1", ALL, 2)))
+                .extracting(TaskRecord::id)
+                .containsExactly(live.id());
+    }
+
+    @Test
+    void dueTasksAreClaimedOnceAndInOrder() {
+        register("w.1");
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            ids.add(submit(task("mail").at(store.now().minusSeconds(60 - i)).build(store))
+                    .id());
+        }
+        List<TaskRecord> first = store.claim(request("w.1", ALL, 3));
+        assertThat(first).extracting(TaskRecord::id).containsExactlyElementsOf(ids.subList(0, 3));
+        assertThat(first).allMatch(task -> task.isHeldBy("w.1"));
+        assertThat(first.stream().filter(task -> task.state() == TaskState.RUNNING))
+                .allMatch(task -> task.attempt() == 1 && task.epoch() == 7 && "n1".equals(task.lastNode()));
+        assertThat(store.find(ids.subList(0, 3))).containsExactlyInAnyOrderElementsOf(first);
+        assertThat(store.heldBy("w.1"))
+                .containsExactlyInAnyOrderElementsOf(
+                        first.stream().map(TaskRecord::summary).toList());
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactlyElementsOf(ids.subList(3, 5));
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+    }
+
+    @Test
+    void aWorkerClaimsOnlyTasksThatItCanExecute() {
+        register("w.1");
+        TaskRecord mail = submit(task("mail").build(store));
+        submit(task("bill").build(store));
+        submit(task("mail").signature("(int)void").build(store));
+        assertThat(store.claim(request("w.1", Map.of("mail", WANTED), 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(mail.id());
+        assertThat(store.claim(request("w.1", Map.of(), 10))).isEmpty();
+    }
+
+    @Test
+    void anUnregisteredWorkerClaimsNothing() {
+        submit(task("mail").build(store));
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+        register("w.1");
+        store.release("w.1");
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+    }
+
+    @Test
+    void manyWorkersAtOnceNeverGetTheSameTask() throws Exception {
+        store.submit(
+                IntStream.range(0, 200).mapToObj(i -> task("mail").build(store)).toList());
+        IntStream.range(0, 8).forEach(i -> register("w." + i));
+        List<List<TaskRecord>> all = inParallel(8, i -> {
+            List<TaskRecord> mine = new ArrayList<>();
+            try (OtherView other = new OtherView()) {
+                TaskStore view = i % 2 == 0 ? store : other.store;
+                for (int round = 0; round < 1000 && !view.waiting().isEmpty(); round++) {
+                    mine.addAll(view.claim(request("w." + i, ALL, 7)));
+                }
+            }
+            return mine;
+        });
+        List<String> ids =
+                all.stream().flatMap(List::stream).map(TaskRecord::id).toList();
+        assertThat(ids).hasSize(200).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aTaskIsNotDueBeforeItsTime() {
+        register("w.1");
+        TaskRecord later = submit(task("mail").delay(Duration.ofHours(1)).build(store));
+        TaskRecord soon = submit(task("mail").delay(Duration.ofMillis(300)).build(store));
+        eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(soon.id()));
+        assertThat(exactTime()).isAfterOrEqualTo(soon.dueAt());
+        assertThat(find(later.id()).state()).isEqualTo(TaskState.PENDING);
+    }
+
+    @Test
+    void aRetryIsDueAfterItsPause() {
+        register("w.1");
+        TaskRecord running =
+                change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        TaskRecord waiting = change(failed(running, store.now(), why, Duration.ofMillis(200)));
+        eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(waiting.id()));
+        assertThat(exactTime()).isAfterOrEqualTo(waiting.dueAt());
+    }
+
+    @Test
+    void aFailedTaskIsReservedForOtherNodesAtFirst() {
+        register("w.1");
+        register("w.2");
+        TaskRecord running =
+                change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        change(failed(running, store.now(), why, Duration.ZERO));
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"), Map.of("mail", wantedBy("n2")), Duration.ofHours(1), 10, false)))
+                .isEmpty();
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.2", "n2"), Map.of("mail", wantedBy("n1")), Duration.ofHours(1), 10, false)))
+                .hasSize(1);
+    }
+
+    @Test
+    void aFailedTaskIsNotReservedForNodesThatCannotExecuteIt() {
+        register("w.1");
+        for (String name : List.of("mail", "bill")) {
+            TaskRecord running =
+                    change(change(submit(task(name).maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
+                            .started(store.now(), 0, NodeLoss.RERUN));
+            change(failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
+        }
+        Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, Duration.ofHours(1), 10, false)))
+                .extracting(TaskRecord::task)
+                .containsExactly("bill");
+    }
+
+    @Test
+    void aFailedTaskIsClaimedAgainIfThereIsNoOtherNode() {
+        register("w.1");
+        TaskRecord running =
+                change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        change(failed(running, store.now(), why, Duration.ZERO));
+        eventually(() -> {
+            List<TaskRecord> again = store.claim(request("w.1", ALL, 10));
+            assertThat(again).hasSize(1);
+            TaskRecord begun = again.get(0).state() == TaskState.RUNNING
+                    ? again.get(0)
+                    : change(again.get(0).started(store.now(), 7, NodeLoss.RERUN));
+            assertThat(begun.attempts())
+                    .extracting(TaskAttempt::number, TaskAttempt::end)
+                    .containsExactly(tuple(1, TaskAttempt.End.FAILED), tuple(2, null));
+        });
+    }
+
+    @Test
+    void pausedTasksAreNotClaimed() {
+        register("w.1");
+        submit(task("mail").build(store));
+        TaskRecord bill = submit(task("bill").build(store));
+        store.pause("mail");
+        store.pause("mail");
+        assertThat(store.paused()).containsExactly("mail");
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(bill.id());
+        store.resume("mail");
+        store.resume("mail");
+        assertThat(store.paused()).isEmpty();
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::task)
+                .containsExactly("mail");
+    }
+
+    @Test
+    void expiredTasksAreNotClaimed() {
+        register("w.1");
+        TaskRecord task = submit(task("mail").timeToLive(Duration.ofMillis(150)).build(store));
+        TaskRecord other = submit(task("mail").timeToLive(Duration.ofHours(1)).build(store));
+        eventually(() -> assertThat(store.outdated(10)).containsExactly(task));
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::id)
+                .containsExactly(other.id());
+        change(expired(task, store.now()));
+        assertThat(store.outdated(10)).isEmpty();
+    }
+
+    // Operators
+
+    @Test
+    void tasksAreCountedByState() {
+        assertThat(store.counts().byState())
+                .containsOnlyKeys(TaskState.values())
+                .containsValue(0L);
+        assertThat(store.counts().oldestDueByTask()).isEmpty();
+        submit(task("mail").at(store.now().minusSeconds(100)).build(store));
+        change(cancel(submit(task("mail").build(store)), store.now()));
+        register("w.1");
+        change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+        TaskCounts counts = store.counts();
+        assertThat(counts.byState())
+                .containsEntry(TaskState.PENDING, 1L)
+                .containsEntry(TaskState.CANCELLED, 1L)
+                .containsEntry(TaskState.LEASED, 1L)
+                .containsEntry(TaskState.RUNNING, 0L);
+        assertThat(counts.oldestDueByTask().get("mail")).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
+        assertThat(counts.unreadable()).isZero();
+    }
+
+    @Test
+    void tasksAreCountedByName() {
+        submit(task("mail").build(store));
+        submit(task("mail").build(store));
+        submit(task("bill").build(store));
+        change(cancel(submit(task("bill").build(store)), store.now()));
+
+        assertThat(store.counts().byTask())
+                .isEqualTo(Map.of(
+                        "mail",
+                        Map.of(TaskState.PENDING, 2L),
+                        "bill",
+                        Map.of(TaskState.PENDING, 1L, TaskState.CANCELLED, 1L)));
+    }
+
+    @Test
+    void waitingTasksAreCountedByNameAndSignature() {
+        assertThat(store.waiting()).isEmpty();
+        register("w.1");
+        store.pause("bill");
+        Instant past = store.now().minusSeconds(100);
+        submit(task("bill").at(past).build(store));
+        submit(task("mail").at(past).build(store));
+        submit(task("mail").delay(Duration.ofHours(1)).build(store));
+        submit(task("mail").at(past).signature("(int)void").build(store));
+        TaskRecord running =
+                change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
+                        .started(store.now(), 0, NodeLoss.RERUN));
+        change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+        change(cancel(submit(task("mail").build(store)), store.now()));
+        assertThat(store.waiting())
+                .containsExactlyInAnyOrder(
+                        new WaitingTasks("bill", SIGNATURE, 1, 1),
+                        new WaitingTasks("mail", SIGNATURE, 2, 1),
+                        new WaitingTasks("mail", "(int)void", 1, 1));
+        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        change(failed(running, store.now(), why, Duration.ofHours(1)));
+        assertThat(store.waiting()).contains(new WaitingTasks("mail", SIGNATURE, 3, 1));
+    }
+
+    @Test
+    void tasksAreListedPageByPageTheNewestFirst() {
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < 7; i++) {
+            ids.add(submit(task(i % 2 == 0 ? "mail" : "bill")
+                            .at(store.now().minusSeconds(60 - i))
+                            .build(store))
+                    .id());
+        }
+        Collections.reverse(ids);
+        assertThat(pages(null, Set.of(), 3)).isEqualTo(ids);
+        assertThat(pages("bill", Set.of(), 2)).containsExactly(ids.get(1), ids.get(3), ids.get(5));
+        TaskRecord cancelled = change(cancel(find(ids.get(3)), store.now()));
+        assertThat(pages(null, Set.of(TaskState.CANCELLED), 10)).containsExactly(cancelled.id());
+        assertThat(pages(null, Set.of(TaskState.CANCELLED, TaskState.PENDING), 2))
+                .hasSize(7);
+        assertThat(pages("mail", Set.of(TaskState.CANCELLED), 10)).isEmpty();
+    }
+
+    @Test
+    void tasksAreFoundByTheirTaskKeyOrIdempotencyKey() {
+        Instant now = store.now();
+        String key = "shop ü'7";
+        TaskFlow flow = new TaskFlow(key, 0, false, null);
+        TaskRecord finished = change(
+                cancel(submit(task("mail").at(now.minusSeconds(9)).build(store).withFlow(flow)), now));
+        TaskRecord owner = submit(task("bill").at(now.minusSeconds(8)).key(key).build(store));
+        TaskRecord both = submit(
+                task("mail").at(now.minusSeconds(7)).key(key).build(store).withFlow(flow));
+        TaskRecord newest =
+                submit(task("bill").at(now.minusSeconds(6)).build(store).withFlow(flow));
+        submit(task("mail").key("other").build(store).withFlow(new TaskFlow(key + " ", 0, false, null)));
+        store.runMaintenance();
+
+        assertThat(store.list(new TaskQuery(null, Set.of(), key, false, null, 2)))
+                .containsExactly(newest.summary(), both.summary());
+        assertThat(store.list(new TaskQuery(null, Set.of(), key, false, TaskQuery.Position.of(both), 10)))
+                .containsExactly(owner.summary(), finished.summary());
+        assertThat(store.list(new TaskQuery("mail", Set.of(TaskState.PENDING), key, false, null, 10)))
+                .containsExactly(both.summary());
+        assertThat(store.list(new TaskQuery(null, Set.of(), "shop\0", false, null, 10)))
+                .isEmpty();
+    }
+
+    @Test
+    void activityIsReplacedByItsSourceSharedAndDeletedWhenOld() {
+        assumeTrue(store.supportsActivity());
+        Instant first = Instant.parse("2026-03-01T02:00:00Z");
+        Instant second = first.plusSeconds(60);
+        assertThat(store.activity(first, 10)).isEmpty();
+        ActivityRecord replaced = new ActivityRecord(first, "a1", "{\"ü€😀\":2}");
+        ActivityRecord other = new ActivityRecord(first, "b2", "other");
+        ActivityRecord later = new ActivityRecord(second, "a1", "later");
+        Stream.of(new ActivityRecord(first, "a1", "old"), later, other, replaced, replaced)
+                .forEach(record -> store.saveActivity(record, first));
+
+        try (OtherView view = new OtherView()) {
+            assertThat(view.store.activity(first, 10)).containsExactlyInAnyOrder(replaced, other, later);
+        }
+        assertThat(store.activity(first, 1)).containsExactly(later);
+        assertThat(store.activity(second, 10)).containsExactly(later);
+
+        ActivityRecord latest = new ActivityRecord(second.plusSeconds(60), "c3", "latest");
+        store.saveActivity(latest, second);
+        assertThat(store.activity(first, 10)).containsExactly(latest, later);
+    }
+
+    @Test
+    void pagingContinuesAfterADeletedTask() {
+        List<TaskRecord> all = IntStream.range(0, 4)
+                .mapToObj(i ->
+                        submit(task("mail").at(store.now().minusSeconds(60 - i)).build(store)))
+                .toList();
+        List<TaskRecord> page = store.list(new TaskQuery(null, Set.of(), null, 2));
+        TaskRecord last = page.get(1);
+        assertThat(last).isEqualTo(all.get(2).summary());
+        change(cancel(all.get(2), store.now()));
+        assertThat(store.prune(store.now().plusSeconds(3600), 10)).isEqualTo(1);
+        assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Position.of(last), 2)))
+                .containsExactly(all.get(1).summary(), all.get(0).summary());
+    }
+
+    @Test
+    void oldFinalTasksAreDeletedWithTheirKeys() {
+        TaskRecord open = submit(task("mail").key("open").build(store));
+        TaskRecord done = change(cancel(submit(task("mail").key("done").build(store)), store.now()));
+        assertThat(store.prune(store.now().minusSeconds(60), 10)).isZero();
+        assertThat(store.find(List.of(done.id()))).hasSize(1);
+        eventually(() -> {
+            store.prune(store.now(), 10);
+            assertThat(store.find(List.of(done.id()))).isEmpty();
+        });
+        assertThat(store.find(List.of(open.id()))).containsExactly(open);
+        assertThat(submit(task("mail").key("done").build(store)).state()).isEqualTo(TaskState.PENDING);
+        assertThat(submit(task("mail").key("open").build(store)).id()).isEqualTo(open.id());
+    }
+
+    @Test
+    void anUnresolvedFailureIsListedAndOutlivesItsRetentionUntilItIsDismissed() {
+        Instant start = store.now().minusSeconds(60);
+        List<TaskRecord> mails = IntStream.range(0, 3)
+                .mapToObj(i -> change(expired(submit(task("mail").build(store)), start.plusSeconds(i))))
+                .toList();
+        TaskRecord parked = change(
+                parked(submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")), start, "bad arguments"));
+        TaskRecord last = change(expired(submit(task("zip").build(store)), start));
+        change(cancel(submit(task("mail").build(store)), start));
+        store.runMaintenance();
+
+        assertThat(store.failedRuns(2))
+                .as("the two oldest failures of each task name, by TaskRecord.failedAt")
+                .extracting(FailedRun::id)
+                .containsExactlyInAnyOrder(
+                        parked.id(), mails.get(0).id(), mails.get(1).id(), last.id());
+        assertThat(store.prune(store.now(), 10)).isOne();
+
+        change(dismissed(mails.get(0)));
+        change(cancel(parked, start));
+        assertThat(store.failedRuns(10))
+                .containsExactlyInAnyOrder(FailedRun.of(mails.get(1)), FailedRun.of(mails.get(2)), FailedRun.of(last));
+        assertThat(store.prune(store.now(), 10)).isEqualTo(2);
+    }
+
+    @Test
+    void pruningIsBounded() {
+        for (int i = 0; i < 5; i++) {
+            change(cancel(submit(task("mail").build(store)), store.now()));
+        }
+        Instant later = store.now().plusSeconds(3600);
+        assertThat(store.prune(later, 3)).isEqualTo(3);
+        assertThat(store.prune(later, 3)).isEqualTo(2);
+        assertThat(store.prune(later, 3)).isZero();
+    }
+
+    @Test
+    void theClockOfTheStoreAdvances() {
+        Instant start = store.now();
+        eventually(() -> assertThat(store.now()).isAfter(start));
+    }
+
+    // Priority
+
+    @Test
+    void priorityOrdersTheClaimAcrossNamesAndIgnoresTasksThatAreNotDue() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> expected = List.of(
+                submitDue("bill", 1000, 1, null),
+                submitDue("mail", 1, 4, "key"),
+                submitDue("bill", 1, 3, null),
+                submitDue("mail", 1, 2, null),
+                submitDue("mail", 0, 5, null),
+                submitDue("mail", -1, 6, "key"),
+                submitDue("mail", -1000, 7, null));
+        submitDue("mail", 2, -60, null);
+        submitDue("mail", 1, -60, null);
+        assertThat(store.waiting())
+                .containsExactlyInAnyOrder(
+                        new WaitingTasks("mail", SIGNATURE, 7, 5), new WaitingTasks("bill", SIGNATURE, 2, 2));
+
+        assertThat(claimIds(request("w.1", ALL, 2))).isEqualTo(expected.subList(0, 2));
+        assertThat(claimIds(request("w.1", ALL, 1))).isEqualTo(expected.subList(2, 3));
+        assertThat(claimIds(request("w.1", ALL, 9))).isEqualTo(expected.subList(3, 7));
+    }
+
+    @Test
+    void priorityGivesWayToOverdueTasksOldestFirst() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> expected = List.of(
+                submitDue("mail", -5, 30, null),
+                submitDue("bill", 5, 29, null),
+                submitDue("mail", 0, 28, null),
+                submitDue("bill", 5, 1, null),
+                submitDue("mail", 0, 2, null),
+                submitDue("mail", -5, 3, null));
+        ClaimRequest two = new ClaimRequest(
+                new Lease("w.1", "n1"),
+                ALL,
+                Duration.ZERO,
+                2,
+                false,
+                List.of(),
+                store.now().minusSeconds(600));
+
+        for (int from = 0; from < expected.size(); from += 2) {
+            assertThat(claimIds(two)).isEqualTo(expected.subList(from, from + 2));
+        }
+    }
+
+    @Test
+    void priorityHoldsWhenTheFirstTaskOfAHighPriorityCannotBeClaimed() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        submit(task("mail")
+                .at(store.now().minusSeconds(600))
+                .timeToLive(Duration.ofSeconds(1))
+                .build(store)
+                .withFlow(new TaskFlow(null, 1, false, null)));
+        submitDue("mail", 0, 2, null);
+        String high = submitDue("mail", 1, 1, null);
+
+        assertThat(claimIds(request("w.1", ALL, 1))).containsExactly(high);
+    }
+
+    private String submitDue(String name, int priority, int minutesAgo, @Nullable String key) {
+        TaskRecord task =
+                task(name).at(store.now().minusSeconds(60L * minutesAgo)).build(store);
+        return submit(task.withFlow(new TaskFlow(key, priority, false, null))).id();
+    }
+
+    private List<String> claimIds(ClaimRequest request) {
+        return store.claim(request).stream().map(TaskRecord::id).toList();
+    }
+
+    // Replacing a waiting task
+
+    @Test
+    void replacingChangesAWaitingTaskInPlaceAndRejectsAStaleChange() {
+        assumeTrue(store.supportsFlowControl());
+        TaskRecord first = replaceWaiting("1");
+        TaskRecord update = task("mail")
+                .key("k")
+                .signature("(int)void")
+                .arguments("[2]")
+                .delay(Duration.ofHours(1))
+                .timeToLive(Duration.ofHours(2))
+                .maxAttempts(4)
+                .build(store)
+                .withFlow(new TaskFlow("shop", 3, false, null));
+
+        TaskRecord replaced = store.replaceWaiting(update);
+
+        assertThat(store.replace(List.of(cancel(first, store.now())))).containsExactly(false);
+        assertThat(find(first.id()))
+                .isEqualTo(replaced)
+                .usingRecursiveComparison()
+                .ignoringFields("id", "version", "submittedAt")
+                .isEqualTo(update);
+        assertThat(store.waiting()).containsExactly(new WaitingTasks("mail", "(int)void", 1, 0));
+    }
+
+    @Test
+    void replacingStartsANewSetOfAttemptsWithItsOwnTimeToLive() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord running = start(replaceWaiting("1"));
+        change(lost(reported(running, "half", "1"), store.now(), "lost"));
+
+        TaskRecord replaced = store.replaceWaiting(task("mail")
+                .key("k")
+                .at(store.now().minusSeconds(60))
+                .timeToLive(Duration.ofSeconds(1))
+                .build(store));
+
+        assertThat(replaced)
+                .extracting(TaskRecord::id, TaskRecord::attemptsBefore, TaskRecord::nodeDeaths, TaskRecord::checkpoint)
+                .containsExactly(running.id(), 1, 0, null);
+        assertThat(store.outdated(10)).containsExactly(replaced);
+    }
+
+    @Test
+    void replacingAClaimedTaskStoresOneSuccessorThatWaitsForIt() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord running = start(replaceWaiting("1"));
+        change(cancel(replaceWaiting("2"), store.now()));
+        String successor = replaceWaiting("3").id();
+
+        TaskRecord replaced = replaceWaiting("4");
+
+        assertThat(replaced.id()).isEqualTo(successor).isNotEqualTo(running.id());
+        assertThat(replaced.flow().predecessor()).isEqualTo(running.id());
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+        change(succeeded(running, store.now(), "1"));
+        assertThat(store.prune(store.now().plusSeconds(60), 10)).isEqualTo(2);
+        assertThat(store.find("mail", "k")).contains(replaced);
+        assertThat(store.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::arguments)
+                .containsExactly("4");
+    }
+
+    @Test
+    void replacingLeavesAParkedOrFailedTaskAsItIs() {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        TaskRecord parked = change(parked(start(replaceWaiting("1")), store.now(), "bad arguments"));
+        TaskRecord failed = change(expired(replaceWaiting("2"), store.now()));
+        store.runMaintenance();
+
+        TaskRecord third = replaceWaiting("3");
+
+        assertThat(store.find(List.of(parked.id(), failed.id(), third.id())))
+                .containsExactlyInAnyOrder(parked, failed, third);
+        assertThat(third.flow()).isEqualTo(TaskFlow.NONE);
+        assertThat(submit(task("mail").key("k").build(store))).isEqualTo(third);
+    }
+
+    @Test
+    void replacingFromManyThreadsStoresOneTaskAndOneSuccessor() throws Exception {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        List<String> first = inParallel(6, number -> replaceWaiting("" + number).id());
+        assertThat(first).containsOnly(start(find(first.get(0))).id());
+
+        List<String> second =
+                inParallel(6, number -> replaceWaiting("" + number).id());
+
+        assertThat(second).containsOnly(second.get(0)).doesNotContain(first.get(0));
+    }
+
+    @Test
+    void replacingDuringClaimsNeverLosesAnUpdateOrOverlapsTwoRuns() throws Exception {
+        assumeTrue(store.supportsFlowControl());
+        register("w.1");
+        Map<String, TaskRecord> lastWritten = new ConcurrentHashMap<>();
+        Map<String, String> executed = new ConcurrentHashMap<>();
+        CountDownLatch replacing = new CountDownLatch(2);
+        inParallel(4, number -> {
+            if (number < 2) {
+                try {
+                    IntStream.range(0, 25)
+                            .mapToObj(i -> replaceWaiting(number + "/" + i))
+                            .forEach(task -> lastWritten.merge(
+                                    task.id(),
+                                    task,
+                                    BinaryOperator.maxBy(Comparator.comparingLong(TaskRecord::version))));
+                } finally {
+                    replacing.countDown();
+                }
+            }
+            while (number >= 2 && (replacing.getCount() > 0 || !store.waiting().isEmpty())) {
+                for (TaskRecord task : store.claim(request("w.1", ALL, 10))) {
+                    assertThat(store.heldBy("w.1")).extracting(TaskRecord::id).containsOnly(task.id());
+                    executed.put(task.id(), task.arguments());
+                    change(succeeded(task, store.now(), "1"));
+                }
+            }
+            return number;
+        });
+
+        assertThat(executed).hasSameSizeAs(lastWritten);
+        lastWritten.forEach((id, task) -> assertThat(executed).containsEntry(id, task.arguments()));
+    }
+
+    private TaskRecord replaceWaiting(String arguments) {
+        return store.replaceWaiting(task("mail").key("k").arguments(arguments).build(store));
+    }
+
+    private TaskRecord start(TaskRecord task) {
+        return change(task.leasedTo(new Lease("w.1", "n1")).started(store.now(), 0, NodeLoss.RERUN));
+    }
+
+    // Fixtures
+
+    TaskRecord submit(TaskRecord task) {
+        return store.submit(List.of(task)).get(0);
+    }
+
+    TaskRecord find(String id) {
+        return store.find(List.of(id)).get(0);
+    }
+
+    /** Writes the change, and checks that the store returns the same record. */
+    TaskRecord change(TaskRecord changed) {
+        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        TaskRecord kept = find(changed.id());
+        assertThat(kept).isEqualTo(changed.withVersion(changed.version() + 1));
+        return kept;
+    }
+
+    /** Retries, because a store may derive a short timeout from a short lease. */
+    private void registerBriefly(String worker, Duration lease) {
+        Awaitility.await()
+                .ignoreException(StoreUnavailableException.class)
+                .untilAsserted(() -> store.register(worker, lease));
+    }
+
+    void register(String worker) {
+        store.register(worker, LEASE);
+    }
+
+    /** Describes a task that another node may also execute. */
+    private static ClaimRequest.Claimable wantedBy(String other) {
+        return new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(other), NodeLoss.RERUN);
+    }
+
+    static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
+        return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false);
+    }
+
+    private List<String> pages(@Nullable String task, Set<TaskState> states, int size) {
+        List<String> ids = new ArrayList<>();
+        TaskQuery.Position after = null;
+        while (true) {
+            List<TaskRecord> page = store.list(new TaskQuery(task, states, after, size));
+            page.forEach(record -> ids.add(record.id()));
+            if (page.size() < size) {
+                assertThat(new HashSet<>(ids)).hasSameSizeAs(ids);
+                return ids;
+            }
+            after = TaskQuery.Position.of(page.get(page.size() - 1));
+        }
+    }
+
+    /** Waits for an effect of another instance of the store, or of its clock. */
+    static void eventually(org.awaitility.core.ThrowingRunnable assertion) {
+        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(assertion);
+    }
+
+    interface Numbered<T> {
+        T call(int number) throws Exception;
+    }
+
+    static <T> List<T> inParallel(int threads, Numbered<T> work) throws Exception {
+        ExecutorService pool = Executors.newFixedThreadPool(threads);
+        try {
+            List<Callable<T>> calls = IntStream.range(0, threads)
+                    .mapToObj(i -> (Callable<T>) () -> work.call(i))
+                    .toList();
+            List<T> results = new ArrayList<>();
+            for (Future<T> future : pool.invokeAll(calls)) {
+                results.add(future.get());
+            }
+            return results;
+        } finally {
+            pool.shutdownNow();
+        }
+    }
+
+    private final class OtherView implements AutoCloseable {
+        final TaskStore store = sameStore();
+
+        @Override
+        public void close() {
+            if (store != TaskStoreConformanceTest.this.store) {
+                store.close();
+            }
+        }
+    }
+
+    static Builder task(String name) {
+        return new Builder(name);
+    }
+
+    /** Builds a task for submission. */
+    static final class Builder {
+
+        private final String name;
+        private String signature = SIGNATURE;
+        private String arguments = "[\"ü€😀\"]";
+        private @Nullable String key;
+        private Duration delay = Duration.ZERO;
+        private @Nullable Duration timeToLive;
+        private int maxAttempts = 1;
+        private @Nullable Instant at;
+
+        Builder(String name) {
+            this.name = name;
+        }
+
+        Builder signature(String value) {
+            signature = value;
+            return this;
+        }
+
+        Builder arguments(String value) {
+            arguments = value;
+            return this;
+        }
+
+        Builder key(@Nullable String value) {
+            key = value;
+            return this;
+        }
+
+        Builder delay(Duration value) {
+            delay = value;
+            return this;
+        }
+
+        Builder timeToLive(@Nullable Duration value) {
+            timeToLive = value;
+            return this;
+        }
+
+        Builder maxAttempts(int value) {
+            maxAttempts = value;
+            return this;
+        }
+
+        Builder at(Instant value) {
+            at = value;
+            return this;
+        }
+
+        TaskRecord build(TaskStore store) {
+            return TaskRecord.submitted(
+                    UUID.randomUUID().toString(),
+                    name,
+                    signature,
+                    arguments,
+                    at != null ? at : store.now(),
+                    "n1",
+                    key,
+                    delay,
+                    timeToLive,
+                    maxAttempts);
+        }
+    }
+
+    @Test
+    void theTimeToLiveDoesNotKeepAnInterruptedTaskFromBeingClaimed() {
+        store.register("w.1", Duration.ofMinutes(1));
+        Instant past = store.now().minusSeconds(60);
+        for (String id : List.of("interrupted", "failed")) {
+            TaskRecord task = submit(TaskRecord.submitted(
+                    id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
+            change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0, NodeLoss.RERUN));
+        }
+        change(interrupted(find("interrupted"), past, "stopped"));
+        change(failed(find("failed"), past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
+
+        assertThat(find("failed").failures()).isOne();
+        assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");
+        assertThat(store.claim(
+                        new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false)))
+                .extracting(TaskRecord::id)
+                .containsExactly("interrupted");
+    }
+
+    @Test
+    void aClaimInAdvanceDoesNotStartATaskThatFailsOnNodeLoss() {
+        store.register("w.1", Duration.ofMinutes(1));
+        submit(task("mail").maxAttempts(3).build(store));
+        ClaimRequest.Claimable once = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.FAIL);
+
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", once), Duration.ZERO, 9, true)))
+                .extracting(TaskRecord::state)
+                .containsExactly(TaskState.LEASED);
+    }
+}
