@@ -9,8 +9,8 @@
   </parent>
 
   <artifactId>ha-zookeeper</artifactId>
-  <name>HA Task: ZooKeeper stores</name>
-  <description>Coordination and the task store in ZooKeeper, and the embedded servers</description>
+  <name>HA Task: ZooKeeper</name>
+  <description>Coordination in ZooKeeper, and the embedded servers</description>
 
   <properties>
     <!-- Many of these tests mostly wait for sessions and leases to expire. -->
@@ -20,7 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>
-      <artifactId>ha-durable</artifactId>
+      <artifactId>ha-coordination</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.curator</groupId>
@@ -77,18 +77,6 @@
         <dependency>
           <groupId>org.hatask</groupId>
           <artifactId>ha-coordination</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.hatask</groupId>
-          <artifactId>ha-core</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.hatask</groupId>
-          <artifactId>ha-durable</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

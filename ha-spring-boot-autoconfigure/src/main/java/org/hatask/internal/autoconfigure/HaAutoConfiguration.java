@@ -46,7 +46,6 @@ import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
-import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.StateCodec;
 import org.hatask.internal.execute.TaskDefaults;
 import org.hatask.internal.execute.TaskDefinition;
@@ -396,13 +395,12 @@ public class HaAutoConfiguration {
             LinkTransport transport,
             Dispatcher dispatcher,
             NodeLifecycle node) {
-        Supplier<TaskStore> store = SingletonSupplier.of(() -> store(properties, beans));
+        Supplier<TaskStore> store = beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
+                ? SingletonSupplier.of(() -> store(beans))
+                : null;
         TaskManager manager = new TaskManager(
                 store,
-                () -> {
-                    FlowControlCheck.check(registrar.registry(), store.get(), !properties.enabled());
-                    return workerSettings(properties.durable(), executor, registrar.registry(), beans);
-                },
+                () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
                 new TaskManager.DurableDependencies(
                         cluster,
                         masterships,
@@ -430,23 +428,9 @@ public class HaAutoConfiguration {
      * Creates the store on first use, and registers a dependency so that the store is closed after the manager's last
      * write.
      */
-    private static TaskStore store(HaProperties properties, ConfigurableListableBeanFactory beans) {
-        TaskStore store = beans.getBeanProvider(TaskStore.class).getIfAvailable(() -> {
-            throw new InvalidTaskException(
-                    "The application has durable tasks but no task store.",
-                    "Set ha.task-store.type to zookeeper, jdbc, or memory for tests and a single node, or define a bean of"
-                            + " type TaskStore.");
-        });
-        if (properties.enabled() && properties.taskStore().encrypt() && !store.encrypts()) {
-            throw new InvalidTaskException(
-                    "ha.task-store.encrypt is true, but the task store "
-                            + store.getClass().getName() + " does not encrypt.",
-                    "Remove the property, or remove the TaskStore bean and set ha.task-store.type=jdbc.");
-        }
-        for (String name : beans.getBeanNamesForType(TaskStore.class, true, false)) {
-            beans.registerDependentBean(name, "haTaskManager");
-        }
-        return store;
+    private static TaskStore store(ConfigurableListableBeanFactory beans) {
+        beans.registerDependentBean(HaTaskStoreAutoConfiguration.STORE_BEAN, "haTaskManager");
+        return beans.getBean(HaTaskStoreAutoConfiguration.STORE_BEAN, TaskStore.class);
     }
 
     @Bean

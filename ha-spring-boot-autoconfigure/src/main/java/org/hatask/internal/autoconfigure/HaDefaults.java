@@ -24,7 +24,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Adds default values for Spring properties. The application can override them, with one exception: in a test,
- * {@code ha.enabled} is false unless the test's own properties set it.
+ * {@code ha.enabled} and the encryption of a standalone node are off unless the test's own properties turn them on.
  *
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
@@ -91,6 +91,14 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     .addAfter(
                             TestSupport.TEST_PROPERTY_SOURCE,
                             new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
+            if (isStandalone(environment)) {
+                // Encryption would need the key of production.
+                environment
+                        .getPropertySources()
+                        .addAfter(
+                                TestSupport.TEST_PROPERTY_SOURCE,
+                                new MapPropertySource("ha-test-store", Map.of("ha.task-store.encrypt", "false")));
+            }
         }
         Map<String, Object> defaults = new HashMap<>();
         if (usesZooKeeper(environment)) {

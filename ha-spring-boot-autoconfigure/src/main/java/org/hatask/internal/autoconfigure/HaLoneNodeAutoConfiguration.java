@@ -1,17 +1,13 @@
 package org.hatask.internal.autoconfigure;
 
-import java.time.Clock;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.lifecycle.MasterRole;
 import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.MemoryNetwork;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -21,15 +17,10 @@ import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Configures a standalone node ({@code ha.enabled=false}), which is a cluster of its own. The usual engine runs, but
- * the coordination store, the network and the task store are replaced by versions in memory. Cluster tests supply these
- * three beans themselves and share them between several nodes.
+ * the coordination store and the network are replaced by versions in memory. Cluster tests supply these
+ * two beans themselves and share them between several nodes.
  */
-@AutoConfiguration(
-        before = {
-            HaCoordinationAutoConfiguration.class,
-            HaLinkAutoConfiguration.class,
-            HaTaskStoreAutoConfiguration.class
-        })
+@AutoConfiguration(before = {HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class})
 @ConditionalOnProperty(prefix = "ha", name = "enabled", havingValue = "false")
 @EnableConfigurationProperties(HaProperties.class)
 public class HaLoneNodeAutoConfiguration {
@@ -42,12 +33,6 @@ public class HaLoneNodeAutoConfiguration {
     @Bean
     MemoryNetwork haMemoryNetwork() {
         return new MemoryNetwork();
-    }
-
-    @Bean
-    @ConditionalOnMissingBean
-    TaskStore haTaskStore(HaProperties properties) {
-        return new MemoryTaskStore(Clock.systemUTC(), properties.taskStore().maxCharacters());
     }
 
     @Bean

@@ -105,13 +105,14 @@ public record HaProperties(
                 "ha.standby",
                 name(standby),
                 "left out unless ha.topology=primary-backup, the only topology with standby nodes");
-        // A node with ha.enabled=false keeps its tasks in memory, so the encryption settings do not apply.
-        if (enabled && taskStore.encrypt()) {
+        if (taskStore.encrypt()) {
             require(
-                    taskStore.type() != TaskStoreProperties.TaskStoreType.MEMORY,
+                    taskStore.type() == null
+                            ? coordination.type() == CoordinationProperties.CoordinationType.JDBC
+                            : taskStore.type() == TaskStoreProperties.TaskStoreType.JDBC,
                     "ha.task-store.encrypt",
                     true,
-                    "left out with ha.task-store.type=memory, which writes nothing to a database");
+                    "left out with ha.task-store.type=none, which stores no tasks");
             if (security.key() == null) {
                 throw new IllegalArgumentException("ha.task-store.encrypt needs a key that is the same on all nodes and"
                         + " survives restarts. Set ha.security.key, for example from: openssl rand -base64 32");
@@ -805,20 +806,19 @@ public record HaProperties(
     /**
      * Properties of the task store.
      *
-     * @param type store for durable tasks. With ha.coordination.type=jdbc, the default is jdbc
+     * @param type store for durable tasks. Defaults to jdbc with ha.coordination.type=jdbc, and otherwise to none
      * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
      * @param table name of the task table, for type jdbc, optionally as schema.table. Also the prefix of the other
      *     tables' names
-     * @param maxPayload maximum size of a task's arguments, of its result and of its checkpoint, for the types jdbc
-     *     and memory. One character counts as one byte
+     * @param maxPayload maximum size of a task's arguments, of its result and of its checkpoint.
+     *     One character counts as one byte
      * @param statementTimeout timeout of one SQL statement, for type jdbc
-     * @param encrypt whether to encrypt and authenticate the values of tasks in the database with ha.security.key. The
-     *     ZooKeeper store always encrypts
+     * @param encrypt whether to encrypt and authenticate the values of tasks in the database with ha.security.key
      * @param acceptUnencrypted whether a node that encrypts also runs and encrypts unencrypted tasks. Use only while
      *     turning encryption on or off, because anyone who can write to the tables can submit such a task
      */
     public record TaskStoreProperties(
-            @DefaultValue("zookeeper") TaskStoreType type,
+            @Nullable TaskStoreType type,
             @Nullable String dataSource,
             @DefaultValue("ha_task") String table,
             @DefaultValue("1MB") DataSize maxPayload,
@@ -828,10 +828,8 @@ public record HaProperties(
 
         /** The kind of task store. */
         public enum TaskStoreType {
-            /** The memory of this process. Tasks are lost when the process stops. For tests and single nodes. */
-            MEMORY,
-            /** The cluster's ZooKeeper. For a small number of small tasks. */
-            ZOOKEEPER,
+            /** No store. Direct calls and schedules work, but durable tasks do not. */
+            NONE,
             /** The application's database. Submitting a task joins the caller's transaction. */
             JDBC
         }

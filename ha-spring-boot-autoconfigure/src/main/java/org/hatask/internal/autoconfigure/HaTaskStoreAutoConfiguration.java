@@ -1,19 +1,12 @@
 package org.hatask.internal.autoconfigure;
 
-import java.time.Clock;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.durable.MemoryTaskStore;
+import java.util.UUID;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.NoneNestedConditions;
@@ -22,13 +15,12 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
 /**
- * Configures the store for durable tasks, which are calls that are stored before execution, unless the application
- * defines its own.
+ * Configures the store for durable tasks, which are calls that are stored before execution. With {@code
+ * ha.task-store.type=none}, there is no such bean.
  */
 @AutoConfiguration(
         after = HaCoordinationAutoConfiguration.class,
@@ -37,29 +29,12 @@ import org.springframework.core.env.Environment;
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
         })
-@ConditionalOnMissingBean(TaskStore.class)
 @EnableConfigurationProperties(HaProperties.class)
-@Import({ZooKeeperConfigurations.ForTasks.class, ZooKeeperConfigurations.MissingForTasks.class})
 public class HaTaskStoreAutoConfiguration {
 
+    static final String STORE_BEAN = "haTaskStore";
+
     private static final String SPRING_JDBC = "org.springframework.jdbc.core.JdbcTemplate";
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "memory")
-    static class MemoryTaskStoreConfiguration {
-
-        @Bean
-        TaskStore haTaskStore(HaProperties properties) {
-            return new MemoryTaskStore(Clock.systemUTC(), properties.taskStore().maxCharacters());
-        }
-
-        @Bean
-        SmartInitializingSingleton haMemoryStoreWarning(
-                ObjectProvider<ClusterState> cluster, ObjectProvider<TaskRegistrar> tasks) {
-            return () -> cluster.ifAvailable(state -> state.addListener(
-                    new MemoryStoreWarning(() -> tasks.getObject().registry())));
-        }
-    }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "jdbc")
@@ -76,7 +51,7 @@ public class HaTaskStoreAutoConfiguration {
                 HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
             HaProperties.TaskStoreProperties settings = properties.taskStore();
             ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), beans);
-            source.registerDependent("haTaskStore");
+            source.registerDependent(STORE_BEAN);
             DatabaseAddress.configured(source.dataSource())
                     .ifPresent(database -> new CloudCheck(properties, environment)
                             .requireShared(database, "durable tasks would be lost with their instance"));
@@ -85,11 +60,24 @@ public class HaTaskStoreAutoConfiguration {
                     new JdbcStoreSettings(
                             source.name(),
                             settings.table(),
-                            ClusterName.of(properties, environment, beans).value(),
+                            storedClusterName(properties, environment, beans),
                             settings.maxCharacters(),
                             settings.statementTimeout(),
                             properties.jdbc().createsTables(),
                             properties.taskEncryption()));
+        }
+
+        /**
+         * Returns the cluster name in the rows of this node. A standalone node is its own master, so it must not claim the
+         * tasks of the real cluster. Spring keeps the contexts of earlier tests running, so each of them needs another name.
+         */
+        private static String storedClusterName(
+                HaProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+            String name = ClusterName.of(properties, environment, beans).value();
+            if (properties.enabled()) {
+                return name;
+            }
+            return name + (TestSupport.isSpringBootTest(environment) ? ":test-" + UUID.randomUUID() : ":standalone");
         }
     }
 
@@ -109,7 +97,7 @@ public class HaTaskStoreAutoConfiguration {
      */
     @Configuration(proxyBeanMethods = false)
     @Conditional(OnNoTaskStoreType.class)
-    @ConditionalOnBean(JdbcCoordinationStore.class)
+    @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "jdbc")
     static class DefaultJdbcTaskStoreConfiguration {
 
         /** Creates the store lazily, because an application without durable tasks needs no store. */
@@ -130,7 +118,7 @@ public class HaTaskStoreAutoConfiguration {
             throw new ApplicationDataSource.NoDataSourceException(
                     "ha.task-store.type is jdbc, but Spring's JDBC is not on the class path.",
                     "Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set"
-                            + " another ha.task-store.type.");
+                            + " ha.task-store.type=none.");
         }
     }
 }

@@ -1,12 +1,9 @@
 package org.hatask.internal.autoconfigure;
 
-import java.time.Clock;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.fence.TableFence;
 import org.hatask.spi.JdbcFence;
 import org.slf4j.Logger;
@@ -67,11 +64,7 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
                 CoordinationEndpoint.class,
                 () -> new CoordinationEndpoint(NAME, true, false, CoordinationEndpoint.DEFAULT_DIRECTORY));
         replace(registry, "haCoordinationStore", MemoryStore.class, () -> new MemoryStore(NAME, new MemoryServer()));
-        replace(
-                registry,
-                "haTaskStore",
-                TaskStore.class,
-                () -> new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE));
+        remove(registry, HaTaskStoreAutoConfiguration.STORE_BEAN);
         // The proxy hides InitializingBean, through which a fence checks its table.
         replace(
                 registry,

@@ -3,22 +3,18 @@ package org.hatask.internal.autoconfigure;
 import java.nio.file.Path;
 import org.hatask.HaException;
 import org.hatask.internal.coordination.memory.MemoryServer;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.link.ClusterKeys;
 import org.hatask.internal.zookeeper.ZooKeeperSettings;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
-import org.hatask.internal.zookeeper.tasks.ZooKeeperTaskStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -84,7 +80,7 @@ final class ZooKeeperConfigurations {
             if (endpoint.isUnauthenticated() && server.login() == null) {
                 log.info(
                         "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
-                                + " members and the master, and delete durable tasks. Set ha.zookeeper.auth to prevent that",
+                                + " members and the master. Set ha.zookeeper.auth to prevent that",
                         cluster.value(),
                         server.connectString());
             }
@@ -101,20 +97,6 @@ final class ZooKeeperConfigurations {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = STORE_CLASS)
-    @ConditionalOnBean(type = STORE_CLASS)
-    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper", matchIfMissing = true)
-    static class ForTasks {
-
-        /** Lazy, because an application without durable tasks needs no store. */
-        @Bean
-        @Lazy
-        TaskStore haTaskStore(ZooKeeperStore coordinationStore, ClusterKeys keys) {
-            return new ZooKeeperTaskStore(coordinationStore.access(), keys.all());
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingClass(STORE_CLASS)
     @ConditionalOnMissingBean(MemoryServer.class)
     @ConditionalOnProperty(prefix = "ha.coordination", name = "type", havingValue = "zookeeper", matchIfMissing = true)
@@ -126,32 +108,16 @@ final class ZooKeeperConfigurations {
          */
         @Bean
         static BeanFactoryPostProcessor haCoordinationModuleCheck() {
-            throw new MissingModuleException("ha.coordination.type", "zookeeper, the default");
-        }
-    }
-
-    /**
-     * Fails only if ZooKeeper is set explicitly. Without the property, tasks use the same technology as the
-     * coordination.
-     */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnMissingClass(STORE_CLASS)
-    @ConditionalOnProperty(prefix = "ha.task-store", name = "type", havingValue = "zookeeper")
-    static class MissingForTasks {
-
-        @Bean
-        static BeanFactoryPostProcessor haTaskStoreModuleCheck() {
-            throw new MissingModuleException("ha.task-store.type", "zookeeper");
+            throw new MissingModuleException();
         }
     }
 
     private static final class MissingModuleException extends HaException {
 
-        MissingModuleException(String property, String value) {
+        MissingModuleException() {
             super(
-                    property + " is " + value + ", but org.hatask:ha-zookeeper is not on the class path.",
-                    "Set " + property
-                            + "=jdbc to use the application's database, or remove the exclusion of ha-zookeeper from the starter.",
+                    "ha.coordination.type is zookeeper, the default, but org.hatask:ha-zookeeper is not on the class path.",
+                    "Set ha.coordination.type=jdbc to use the application's database, or remove the exclusion of ha-zookeeper from the starter.",
                     null);
         }
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Runs a JUnit test against several nodes of the application in one JVM. The nodes coordinate and communicate in memory, so the test
- * needs no ZooKeeper server and no network.
+ * needs no ZooKeeper server and no network. Durable tasks are stored through the application's data source, as in production.
  *
  * <pre>
  * &#64;HaClusterTest(nodes = 3)

@@ -11,28 +11,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.coordination.memory.MemoryServer;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.link.MemoryNetwork;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.Environment;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
@@ -61,8 +53,6 @@ public final class HaTestCluster {
     private final MemoryServer coordination = new MemoryServer();
     private final MemoryNetwork network = new MemoryNetwork();
     private final MovableClock clock = new MovableClock();
-    /** The in-memory task stores, by cluster name. */
-    private final Map<String, TaskStore> memoryStores = new ConcurrentHashMap<>();
 
     private final RunRecorder runRecorder = new RunRecorder();
     private final ComponentRecorder componentRecorder = new ComponentRecorder();
@@ -163,7 +153,7 @@ public final class HaTestCluster {
         return process.join();
     }
 
-    /** Registers the in-memory coordination, network and task store that all nodes of the test share. */
+    /** Registers the in-memory coordination and network that all nodes of the test share, and wraps the task store. */
     private void share(
             ConfigurableApplicationContext context, TaskStoreConnection taskStoreConnection, TaskObserver observer) {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
@@ -174,37 +164,10 @@ public final class HaTestCluster {
                 "haTestComponents",
                 componentRecorder.observer(
                         environment.getRequiredProperty("ha.cluster"), environment.getRequiredProperty("ha.node.id")));
-        if (usesDatabaseForTasks(environment)) {
-            // The type may follow from ha.coordination.type, but the nodes of a test coordinate in memory.
-            TestPropertyValues.of("ha.task-store.type=jdbc").applyTo(environment);
-            beans.addBeanPostProcessor(taskStoreConnection);
-        } else {
-            TaskStore store = memoryStores.computeIfAbsent(
-                    environment.getRequiredProperty("ha.cluster"),
-                    cluster -> new MemoryTaskStore(clock, Integer.MAX_VALUE));
-            registerMemoryStore(context, taskStoreConnection.wrap(store));
-        }
+        beans.addBeanPostProcessor(taskStoreConnection);
         // Register the observer after the conditions are evaluated. An existing TaskObserver bean would disable the
         // task metrics.
         context.addBeanFactoryPostProcessor(beanFactory -> beanFactory.registerSingleton("haTestRuns", observer));
-    }
-
-    /** Registers the shared store so that it replaces a custom store, unless that store is {@code @Primary}. */
-    private static void registerMemoryStore(ConfigurableApplicationContext context, TaskStore store) {
-        RootBeanDefinition definition = new RootBeanDefinition(TaskStore.class, () -> store);
-        definition.setPrimary(true);
-        definition.setDestroyMethodName(""); // The nodes share the store, so no node may close it.
-        ((BeanDefinitionRegistry) context.getBeanFactory()).registerBeanDefinition("haTestTaskStore", definition);
-        context.addBeanFactoryPostProcessor(
-                beans -> definition.setPrimary(Stream.of(beans.getBeanNamesForType(TaskStore.class, true, false))
-                        .filter(beans::containsBeanDefinition)
-                        .map(beans::getBeanDefinition)
-                        .noneMatch(other -> other != definition && other.isPrimary())));
-    }
-
-    private static boolean usesDatabaseForTasks(Environment environment) {
-        String byDefault = environment.getProperty("ha.coordination.type", "");
-        return "jdbc".equalsIgnoreCase(environment.getProperty("ha.task-store.type", byDefault));
     }
 
     RunRecorder runs() {

@@ -1,22 +1,18 @@
 package org.hatask.test;
 
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 
 /**
- * The system clock plus an offset that a test can increase with {@link HaTestCluster#moveClock}. The task stores of all nodes use this
- * time. Thread-safe.
+ * Holds the offset that a test can increase with {@link HaTestCluster#moveClock}. The task stores of all nodes add the
+ * offset to their time. Thread-safe.
  */
-final class MovableClock extends Clock {
+final class MovableClock {
 
     private final List<JdbcTaskStore> stores = new ArrayList<>();
-    private volatile Duration offset = Duration.ZERO;
+    private Duration offset = Duration.ZERO;
 
     synchronized void move(Duration amount) {
         offset = offset.plus(amount);
@@ -27,20 +23,5 @@ final class MovableClock extends Clock {
     synchronized void attach(JdbcTaskStore store) {
         stores.add(store);
         store.setClockOffset(offset);
-    }
-
-    @Override
-    public Instant instant() {
-        return Instant.now().plus(offset);
-    }
-
-    @Override
-    public ZoneId getZone() {
-        return ZoneOffset.UTC;
-    }
-
-    @Override
-    public Clock withZone(ZoneId zone) {
-        throw new UnsupportedOperationException("This clock only provides instants");
     }
 }

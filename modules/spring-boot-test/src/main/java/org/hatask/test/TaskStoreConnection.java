@@ -3,9 +3,11 @@ package org.hatask.test;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.time.Clock;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -17,21 +19,12 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
-    private static final Set<String> LOCAL_METHODS = Set.of(
-            "fits",
-            "supportsFlowControl",
-            "supportsBatches",
-            "joinsTransaction",
-            "addListener",
-            "toString",
-            "hashCode",
-            "equals");
+    private static final Set<String> LOCAL_METHODS =
+            Set.of("fits", "joinsTransaction", "close", "toString", "hashCode", "equals");
 
     private final MovableClock clock;
 
-    /** Receives the requests of a killed node, whose threads cannot be stopped at once. Null while the node lives. */
-    private volatile @Nullable TaskStore storeAfterKill;
-
+    private volatile boolean isKilled;
     private volatile boolean isCutOff;
 
     /** Releases the node's latest registration in the task store, under which the node claims durable tasks. */
@@ -51,13 +44,10 @@ final class TaskStoreConnection implements BeanPostProcessor {
     }
 
     /** Returns a proxy of the store that simulates the faults of this node. */
-    TaskStore wrap(TaskStore store) {
-        Class<?>[] types = store instanceof ReservedConnections
-                ? new Class<?>[] {TaskStore.class, ReservedConnections.class}
-                : new Class<?>[] {TaskStore.class};
+    private TaskStore wrap(TaskStore store) {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(),
-                types,
+                new Class<?>[] {TaskStore.class, ReservedConnections.class},
                 (proxy, method, arguments) -> invoke(store, method, arguments));
     }
 
@@ -67,7 +57,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     /** Discards all later writes of the node. */
     void kill() {
-        storeAfterKill = new MemoryTaskStore(Clock.systemUTC(), Integer.MAX_VALUE);
+        isKilled = true;
     }
 
     /** Ends the lease of a killed node, which would otherwise have to expire. */
@@ -80,20 +70,36 @@ final class TaskStoreConnection implements BeanPostProcessor {
         if (method.getDeclaringClass() == ReservedConnections.class) {
             return wrap(((ReservedConnections) store).reserved());
         }
-        if (method.getName().equals("isShared")) {
-            return true; // The nodes of a test share even a memory store.
+        boolean isLocal = LOCAL_METHODS.contains(method.getName());
+        if (isKilled && !isLocal) {
+            return answerAfterKill(method, arguments);
         }
-        TaskStore afterKill = storeAfterKill;
-        if (afterKill == null && isCutOff && !LOCAL_METHODS.contains(method.getName())) {
+        if (isCutOff && !isLocal) {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
         }
-        if (afterKill == null && method.getName().equals("register") && arguments != null) {
+        if (method.getName().equals("register") && arguments != null) {
             releaseRegistration = () -> store.release(String.valueOf(arguments[0]));
         }
         try {
-            return method.invoke(afterKill != null ? afterKill : store, arguments);
+            return method.invoke(store, arguments);
         } catch (InvocationTargetException e) {
             throw e.getTargetException();
         }
+    }
+
+    /**
+     * Answers a killed node, whose threads cannot be stopped at once. The node finds that its tasks are gone, so that its
+     * context closes without waiting for the store.
+     */
+    private static @Nullable Object answerAfterKill(Method method, @Nullable Object @Nullable [] arguments) {
+        List<?> tasks = arguments != null && arguments[0] instanceof List<?> list ? list : List.of();
+        return switch (method.getName()) {
+            case "now" -> Instant.now();
+            case "replace" -> Collections.nCopies(tasks.size(), false);
+            case "find", "summaries", "heldBy", "claim" ->
+                method.getReturnType() == List.class ? List.of() : Optional.empty();
+            case "release", "saveActivity" -> null;
+            default -> throw new StoreUnavailableException("The test has stopped or killed this node.", null);
+        };
     }
 }

@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.actuator.StoreRequests.RequestException;
 import org.hatask.internal.durable.ActivityHistory;
 import org.hatask.internal.durable.BulkChange;
 import org.hatask.internal.durable.TaskFailures;
@@ -167,9 +166,9 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
     @Nullable
     Object activity(@Nullable String task) {
         requireRunning(manager);
-        return read(manager, Arrays.asList("activity", task), () -> manager.activity()
-                .map(history -> task == null ? history : history.of(task))
-                .orElseThrow(() -> new RequestException(
-                        404, "The task store keeps no history. Implement TaskStore.saveActivity.")));
+        return read(
+                manager,
+                Arrays.asList("activity", task),
+                () -> task == null ? manager.activity() : manager.activity().of(task));
     }
 }

@@ -59,9 +59,7 @@ public final class Batches {
     }
 
     void start() {
-        if (store.supportsBatches()) {
-            coordinator.start();
-        }
+        coordinator.start();
     }
 
     BatchParents parents() {
@@ -141,12 +139,10 @@ public final class Batches {
 
     /** Returns a time before which finished tasks may be deleted. A parent must stay until its batch has been checked. */
     static Instant limitPruning(TaskStore store, Instant endedBefore) {
-        return !store.supportsBatches()
-                ? endedBefore
-                : store.dueBatches(endedBefore.plus(BatchSteps.MAX_CHECK_INTERVAL), 1).stream()
-                        .map(batch -> batch.checkAt().minus(BatchSteps.MAX_CHECK_INTERVAL))
-                        .findFirst()
-                        .orElse(endedBefore);
+        return store.dueBatches(endedBefore.plus(BatchSteps.MAX_CHECK_INTERVAL), 1).stream()
+                .map(batch -> batch.checkAt().minus(BatchSteps.MAX_CHECK_INTERVAL))
+                .findFirst()
+                .orElse(endedBefore);
     }
 
     // Operations for operators
@@ -161,7 +157,7 @@ public final class Batches {
         List<BatchStatus> found = new ArrayList<>();
         TaskQuery.Position position = after;
         // Commit markers are not listed, and must not shorten the page.
-        for (int i = 0; i < 10 && found.size() < atMost && store.supportsBatches(); i++) {
+        for (int i = 0; i < 10 && found.size() < atMost; i++) {
             int missing = atMost - found.size();
             List<BatchRecord> page = store.listBatches(states, position, missing);
             page.forEach(record -> Batch.statusOf(record).ifPresent(found::add));
@@ -183,8 +179,7 @@ public final class Batches {
     /** Returns the reason why a command cannot apply to this id, if it is the id of a child that is not a task yet. */
     public Optional<String> explainUnreleased(String taskId) {
         return BatchIds.batchOf(taskId)
-                .filter(id ->
-                        store.supportsBatches() && BatchIds.indexOf(taskId).isPresent())
+                .filter(id -> BatchIds.indexOf(taskId).isPresent())
                 .filter(id -> parents.isCollecting(id)
                         || find(id).filter(batch ->
                                         batch.state() == BatchState.STAGING || batch.state() == BatchState.RELEASING)
@@ -196,8 +191,7 @@ public final class Batches {
     }
 
     private boolean mayExist(String id) {
-        return store.supportsBatches()
-                && BatchIds.batchOf(BatchIds.child(id, 0)).isPresent();
+        return BatchIds.batchOf(BatchIds.child(id, 0)).isPresent();
     }
 
     /** Returns the batch of which this stored task is the parent; for a schedule, the batch that its last attempt has started. */
@@ -220,7 +214,7 @@ public final class Batches {
                 .map(attempt -> Batch.idForRun(schedule, attempt.number()))
                 .toList();
         Map<String, BatchStatus> found = new HashMap<>();
-        if (store.supportsBatches() && !ids.isEmpty()) {
+        if (!ids.isEmpty()) {
             store.findBatches(ids)
                     .forEach(record -> Batch.statusOf(record).ifPresent(batch -> found.put(batch.id(), batch)));
         }

@@ -60,7 +60,7 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
         if (phase != null && event.getSource() instanceof TransactionContext && !Transaction.isOpen()) {
-            // No task store can join a reactive transaction.
+            // The task store cannot join a reactive transaction.
             warnNotAtomic();
             processIn(phase == TransactionPhase.AFTER_COMPLETION ? phase : TransactionPhase.AFTER_COMMIT, event);
             return;
@@ -118,8 +118,8 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
             log.warn(
                     "The events of the durable listener {} are stored after the publishing transaction has committed,"
                             + " because the task store cannot join that transaction. An event is lost if the node dies"
-                            + " or the store fails between these two steps. Set ha.task-store.type=jdbc, and use the"
-                            + " data source of the transaction",
+                            + " or the store fails between these two steps. Use a JDBC or JPA transaction on the"
+                            + " data source of the task store (ha.task-store.data-source)",
                     task);
         }
     }

@@ -181,10 +181,8 @@ final class DurableRuntime {
         dependencies.executor().collectChildrenWith(batches.parents());
         batches.start();
 
-        if (store.isShared()) {
-            new VersionMonitor(store, registry, cluster, declaredSchedules, backlog::names)
-                    .start(newScheduler(1), storeMonitor);
-        }
+        new VersionMonitor(store, registry, cluster, declaredSchedules, backlog::names)
+                .start(newScheduler(1), storeMonitor);
     }
 
     private ScheduledExecutorService newScheduler(int size) {

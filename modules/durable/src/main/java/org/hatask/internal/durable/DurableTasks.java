@@ -125,7 +125,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     @Override
     public boolean isScheduled(TaskDefinition task) {
-        return task.hasStorableSchedule() && manager.store().isShared();
+        return task.hasStorableSchedule() && manager.hasStore();
     }
 
     @Override
@@ -296,12 +296,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                         "Task '" + task + "' is not submitted, because replaceWaiting() needs"
                                 + " an idempotency key to identify the task to replace. Also call idempotencyKey(…).");
             }
-            if ((replaces || flow.priority() != 0) && !manager.store().supportsFlowControl()) {
-                throw new IllegalArgumentException(
-                        "Task '" + task + "' is not submitted, because the task store does not"
-                                + " support " + (replaces ? "replaceWaiting()" : "priorities")
-                                + ". Set ha.task-store.type=jdbc, or remove the option.");
-            }
             if (timeToLive != null && timeToLive.compareTo(delay) <= 0) {
                 throw new IllegalArgumentException("Task '" + task + "' would expire before its start: the delay is "
                         + Durations.format(delay) + " and the time to live is " + Durations.format(timeToLive)
@@ -434,8 +428,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             throw new TaskStoreException(
                     "The arguments of task " + record.task() + " are too large for the task store: "
                             + record.arguments().length() + " characters of JSON. The task is not submitted. Keep large"
-                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit of the"
-                            + " jdbc and memory stores.",
+                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit.",
                     null);
         }
     }
@@ -470,10 +463,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             throw new IllegalArgumentException("The batch is not submitted, because '" + then
                     + "' is not a durable task of this node"
                     + " with one parameter of type BatchResult or none. Durable tasks are " + durableNames() + ".");
-        }
-        if (!manager.store().supportsBatches()) {
-            throw new IllegalArgumentException(
-                    "The batch is not submitted, because the task store does not support batches. Set ha.task-store.type=jdbc.");
         }
         return manager.batches().parents().submit(FailureHandlers.submissionId(manager.nextId()), then, submissions);
     }

@@ -47,7 +47,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** How many times a change is tried when other nodes change the same task. */
     private static final int MAX_TRIES = 20;
 
-    private final Supplier<TaskStore> storeSupplier;
+    private final @Nullable Supplier<TaskStore> storeSupplier;
     private final Supplier<WorkerSettings> workerSettings;
     private final DurableDependencies dependencies;
     private final AtomicLong lastId = new AtomicLong();
@@ -79,11 +79,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /**
      * Creates a manager that is not running yet.
      *
-     * @param storeSupplier returns the same store every time; not called while there is no durable task
+     * @param storeSupplier returns the same store every time; not called while there is no durable task. Null without a task store
      * @param workerSettings called at the start, and only if there is a durable task
      */
     public TaskManager(
-            Supplier<TaskStore> storeSupplier,
+            @Nullable Supplier<TaskStore> storeSupplier,
             Supplier<WorkerSettings> workerSettings,
             DurableDependencies dependencies) {
         this.storeSupplier = storeSupplier;
@@ -93,7 +93,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     @Override
     public void start() {
-        if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isStored)) {
+        if (!hasStore()) {
+            TaskStoreCheck.checkWithoutStore(registry());
+        } else if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isStored)) {
             DurableRuntime created = new DurableRuntime(this, dependencies, workerSettings.get());
             runtime = Optional.of(created);
             created.worker.start();
@@ -125,7 +127,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     private boolean storesSchedules() {
-        return dependencies.schedules() && store().isShared();
+        return dependencies.schedules() && hasStore();
     }
 
     /**
@@ -179,7 +181,15 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         last.ifPresent(DurableRuntime::close);
     }
 
+    /** Returns false if {@code ha.task-store.type} is {@code none}. */
+    public boolean hasStore() {
+        return storeSupplier != null;
+    }
+
     TaskStore store() {
+        if (storeSupplier == null) {
+            throw new HaException(notRunningReason());
+        }
         return storeSupplier.get();
     }
 
@@ -216,6 +226,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns a sentence that explains why the manager is not running. */
     public String notRunningReason() {
+        if (!hasStore()) {
+            return "This node has no durable tasks, because it has no task store. " + TaskStoreCheck.REMEDY;
+        }
         return hasTasks()
                 ? "Durable task processing on this node has not started yet or has already stopped."
                 : "This node has no durable tasks. Send the request to a node that has durable tasks.";
@@ -342,11 +355,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return store().now();
     }
 
-    /** Reads the figures of the last hour; empty if the store does not keep them. */
-    public Optional<ActivityHistory> activity() {
-        return store().supportsActivity()
-                ? Optional.of(ActivityHistory.read(store(), registry()::currentName))
-                : Optional.empty();
+    /** Reads the figures of the last hour. */
+    public ActivityHistory activity() {
+        return ActivityHistory.read(store(), registry()::currentName);
     }
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */

@@ -106,7 +106,7 @@ final class TaskPoller {
         Map<String, ClaimRequest.Claimable> executable =
                 executableTasks(dependencies.cluster().view());
         // Read in this order, so that the limits include those of the members if this node has joined.
-        if (!limits.hasMemberLimits() && store.supportsFlowControl()) {
+        if (!limits.hasMemberLimits()) {
             boolean hasWaited = nanoTime.getAsLong() - startNanos > JOIN_WAIT.toNanos();
             executable.keySet().removeIf(task -> !hasWaited || isLimited(task, limits.declared()));
         }

@@ -144,7 +144,6 @@ final class TaskWorker {
         new PeriodicJob("find cancelled tasks", this::findCancelled, pollerThread, storeMonitor)
                 .scheduleEvery(RECONCILE_INTERVAL);
         tickJob.scheduleEvery(TICK_INTERVAL);
-        store.addListener(pollJob::runSoon);
     }
 
     WorkerLease lease() {

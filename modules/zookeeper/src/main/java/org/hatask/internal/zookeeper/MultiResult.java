@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param sentNanos when the request was passed to the client, on the monotonic clock
  * @param ackedNanos when the response was received, on the same clock
  */
-public record MultiResult(Code code, List<OpResult> results, long sentNanos, long ackedNanos) {
+record MultiResult(Code code, List<OpResult> results, long sentNanos, long ackedNanos) {
 
     public boolean isOk() {
         return code == Code.OK;

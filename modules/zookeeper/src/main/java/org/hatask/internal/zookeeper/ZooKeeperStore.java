@@ -29,8 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements the coordination {@link Store}, in which nodes register as members and elect a master, on ZooKeeper. One
- * client holds the session of this node. The store for durable tasks gets a separate client, so that its requests
- * cannot delay the renewal of the master's lease. {@link #start()} never waits for ZooKeeper, and connection attempts
+ * client holds the session of this node. {@link #start()} never waits for ZooKeeper, and connection attempts
  * are repeated without limit.
  *
  * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards
@@ -56,11 +55,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     private Connectivity state = Connectivity.CONNECTING;
     private Instant stateSince;
-    private boolean started;
     private boolean closed;
-
-    /** The client of the task store; null until {@link #access()} is called. */
-    private @Nullable CuratorFramework taskStoreClient;
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
         this.settings = settings;
@@ -145,12 +140,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     /** Starts connecting in the background, whether or not ZooKeeper can be reached. */
     public void start() {
-        synchronized (this) {
-            started = true;
-            if (taskStoreClient != null) {
-                taskStoreClient.start();
-            }
-        }
         connection.client().start();
         scheduleOutageReminder();
     }
@@ -226,19 +215,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     /** Returns the ACL for a new znode at this path. The root that all clusters share allows other clusters to create children. */
     List<ACL> acl(String path) {
         return settings.auth() != null && path.equals(StorePaths.SHARED) ? SHARED_ACL : acl;
-    }
-
-    /** Returns the access for the task store. The first call creates a separate client. */
-    public synchronized ZooKeeperAccess access() {
-        CuratorFramework client = taskStoreClient;
-        if (client == null) {
-            client = newClient();
-            taskStoreClient = client;
-            if (started) {
-                client.start();
-            }
-        }
-        return new ZooKeeperAccess(client, paths.root(), this::acl);
     }
 
     // Status
@@ -319,15 +295,10 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     /** Closes the session, which deletes the remaining ephemeral znodes of this node. */
     @Override
     public void close() {
-        CuratorFramework clientOfTaskStore;
         synchronized (this) {
             closed = true;
-            clientOfTaskStore = taskStoreClient;
         }
         loop.close();
-        if (clientOfTaskStore != null) {
-            clientOfTaskStore.close();
-        }
         connection.client().close();
         callbacks.close();
     }

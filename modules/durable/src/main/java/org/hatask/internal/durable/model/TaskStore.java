@@ -13,10 +13,9 @@ import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores durable tasks and schedules. A bean of this type replaces the built-in store. HA Task (the engine) makes every
+ * Stores durable tasks and schedules. The implementation is in the JDBC module. HA Task (the engine) makes every
  * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
- * see {@link #replace(List)}. Test an implementation with {@code org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest} from {@code
- * ha-store-tests}, and also with {@code BatchConformanceTest} if the store supports batches.
+ * see {@link #replace(List)}.
  *
  * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>schedule</em> is a
  * task that runs repeatedly. A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
@@ -32,19 +31,6 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the time of the store's clock, in whole milliseconds. All times in records are written and compared by this clock. */
     Instant now();
-
-    /** Returns whether all nodes of the cluster see the same data. */
-    default boolean isShared() {
-        return true;
-    }
-
-    /**
-     * Returns whether the store encrypts the application data in tasks, such as arguments and results, as {@code
-     * ha.task-store.encrypt} requires.
-     */
-    default boolean encrypts() {
-        return false;
-    }
 
     /** Returns whether the record is within the store's size limit for one task. Must not block. */
     boolean fits(TaskRecord record);
@@ -63,17 +49,13 @@ public interface TaskStore extends AutoCloseable {
      * transaction. If the result is false and the thread has a transaction, the engine calls {@code submit} only after
      * the commit.
      */
-    default boolean joinsTransaction() {
-        return false;
-    }
+    boolean joinsTransaction();
 
     /** Returns the tasks with these ids, in any order. Unknown ids are left out. */
     List<TaskRecord> find(Collection<String> ids);
 
     /** Like {@link #find(Collection)}, but returns {@linkplain TaskRecord#summary summaries}, which omit the large values of a task. */
-    default List<TaskRecord> summaries(Collection<String> ids) {
-        return find(ids).stream().map(TaskRecord::summary).toList();
-    }
+    List<TaskRecord> summaries(Collection<String> ids);
 
     /** Returns the task with this name and idempotency key. Both are compared exactly. */
     Optional<TaskRecord> find(String taskName, String idempotencyKey);
@@ -136,25 +118,10 @@ public interface TaskStore extends AutoCloseable {
      */
     List<TaskRecord> claim(ClaimRequest request);
 
-    /**
-     * Adds a listener that the store may call, on any thread, when tasks have changed. The listener returns quickly. This only reduces
-     * latency, because the engine also polls.
-     */
-    default void addListener(Runnable listener) {}
-
     // Flow control
 
     /**
-     * Returns whether the store implements flow control: {@link TaskFlow}, the limits of a {@link ClaimRequest}, and the other methods
-     * that refer to this one. Otherwise an application that declares a key, a priority or a limit for a stored task fails at startup.
-     */
-    default boolean supportsFlowControl() {
-        return false;
-    }
-
-    /**
      * Stores a task that has an idempotency key, in place of the task that owns the key. Joins a transaction as {@link #submit} does.
-     * Called only if the store {@linkplain #supportsFlowControl supports flow control}.
      *
      * <ul>
      *   <li>If the owner is PENDING or in RETRY_WAIT, it keeps its id and gets the arguments, due time, time to live, key and priority of
@@ -167,33 +134,19 @@ public interface TaskStore extends AutoCloseable {
      * @param task a record with version 0 and a new id
      * @return the stored record that now owns the key
      */
-    default TaskRecord replaceWaiting(TaskRecord task) {
-        throw new UnsupportedOperationException("This task store has no flow control");
-    }
+    TaskRecord replaceWaiting(TaskRecord task);
 
     /** Returns the values that operators have set, by the name of the limit. */
-    default Map<String, LimitOverride> limitOverrides() {
-        return Map.of();
-    }
+    Map<String, LimitOverride> limitOverrides();
 
     /**
-     * Stores an operator's values for a limit. Called only if the store {@linkplain #supportsFlowControl supports flow control}.
+     * Stores an operator's values for a limit.
      *
      * @param override null to restore the declared values
      */
-    default void overrideLimit(String name, @Nullable LimitOverride override) {
-        throw new UnsupportedOperationException("This task store has no flow control");
-    }
+    void overrideLimit(String name, @Nullable LimitOverride override);
 
     // Failure handlers
-
-    /**
-     * Returns whether the store keeps {@link TaskRecord#onFailure} and implements {@link #replace(List, Map)}. Otherwise an application
-     * that declares a failure handler fails at startup.
-     */
-    default boolean supportsFailureHandlers() {
-        return false;
-    }
 
     /**
      * Works like {@link #replace(List)}, and stores a new task together with some of the changes. The new task is stored if and only if
@@ -203,19 +156,9 @@ public interface TaskStore extends AutoCloseable {
      * @param handlers the new tasks, by the id of the changed task. They have version 0, new ids and no idempotency key, and are stored
      *     regardless of their size
      */
-    default List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
-        throw new UnsupportedOperationException("This task store has no failure handlers");
-    }
+    List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers);
 
     // Batches
-
-    /**
-     * Returns whether the store implements the methods for batches. The engine calls them only then. Otherwise an application that
-     * declares a {@code then} task fails at startup.
-     */
-    default boolean supportsBatches() {
-        return false;
-    }
 
     /**
      * Makes all writes of the change or none. The writes are made only if the stored batch has the version of {@link BatchChange#batch},
@@ -223,26 +166,20 @@ public interface TaskStore extends AutoCloseable {
      *
      * @return whether the writes were made
      */
-    default boolean changeBatch(BatchChange change) {
-        throw new UnsupportedOperationException("This task store has no batches");
-    }
+    boolean changeBatch(BatchChange change);
 
     /**
      * Inserts a batch with version 1. Joins a transaction as {@link #submit} does.
      *
      * @param batch a record with version 0 and a new id
      */
-    default void submitBatch(BatchRecord batch) {
-        changeBatch(BatchChange.of(batch));
-    }
+    void submitBatch(BatchRecord batch);
 
     /** Deletes the batch if the stored version equals that of the given record. The engine has deleted its chunks and tasks before. */
-    default void deleteBatch(BatchRecord batch) {}
+    void deleteBatch(BatchRecord batch);
 
     /** Returns the batches with these ids, in any order. Unknown ids are left out. */
-    default List<BatchRecord> findBatches(Collection<String> ids) {
-        return List.of();
-    }
+    List<BatchRecord> findBatches(Collection<String> ids);
 
     /**
      * Returns the batches with the earliest {@link BatchRecord#checkAt}, the earliest first. Every node calls this once a second. Batches
@@ -250,9 +187,7 @@ public interface TaskStore extends AutoCloseable {
      *
      * @param until the latest {@code checkAt} to return
      */
-    default List<BatchRecord> dueBatches(Instant until, int atMost) {
-        return List.of();
-    }
+    List<BatchRecord> dueBatches(Instant until, int atMost);
 
     /**
      * Returns one page of batches, in descending order of {@link BatchRecord#createdAt} and then of the id.
@@ -260,22 +195,16 @@ public interface TaskStore extends AutoCloseable {
      * @param states the states to select, or an empty set for all states
      * @param after the creation time and the id of the last batch on the previous page, or null for the first page
      */
-    default List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
-        return List.of();
-    }
+    List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost);
 
     /**
      * Counts the batches with this {@link BatchRecord#owner} by state, exactly and without zeros. An owner has at most 5,000 batches. A
      * batch that this node only cannot decrypt counts with its state, and a corrupt batch counts as FAILED.
      */
-    default Map<BatchState, Integer> countBatches(String owner) {
-        return Map.of();
-    }
+    Map<BatchState, Integer> countBatches(String owner);
 
     /** Returns the text of a {@linkplain BatchChange chunk}, or an empty value if the chunk does not exist or cannot be read. */
-    default Optional<String> chunk(String batchId, int number) {
-        return Optional.empty();
-    }
+    Optional<String> chunk(String batchId, int number);
 
     /**
      * Counts the tasks whose ids are those of the {@linkplain BatchIds#child children} in a range of at most 5,000 indexes. Each task must
@@ -285,9 +214,7 @@ public interface TaskStore extends AutoCloseable {
      * @param from the first index
      * @param to the index after the last one
      */
-    default ChildCounts countChildren(String batchId, int from, int to) {
-        throw new UnsupportedOperationException("This task store has no batches");
-    }
+    ChildCounts countChildren(String batchId, int from, int to);
 
     // Operators
 
@@ -322,9 +249,7 @@ public interface TaskStore extends AutoCloseable {
      * Returns the ids of the tasks with this name whose records cannot be read and therefore halt an {@linkplain TaskLimit#ordered ordered}
      * key. Polled by every node for each ordered name.
      */
-    default List<String> quarantined(String taskName, int atMost) {
-        return List.of();
-    }
+    List<String> quarantined(String taskName, int atMost);
 
     /**
      * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
@@ -340,9 +265,7 @@ public interface TaskStore extends AutoCloseable {
      *
      * @return whether more may be left to do
      */
-    default boolean runMaintenance() {
-        return false;
-    }
+    boolean runMaintenance();
 
     /**
      * Does a small batch of the background work for encryption keys. The work has two parts: counting the tasks that
@@ -351,24 +274,15 @@ public interface TaskStore extends AutoCloseable {
      *
      * @return whether more work remains, so that the method should be called again immediately
      */
-    default boolean checkKeys() {
-        return false;
-    }
+    boolean checkKeys();
 
     /**
      * Returns how many unfinished tasks this node cannot decrypt because it lacks their encryption key, as last counted
      * by {@link #checkKeys}. Must not block.
      */
-    default long withoutKey() {
-        return 0;
-    }
+    long withoutKey();
 
     // Activity
-
-    /** Returns whether the store implements {@link #saveActivity} and {@link #activity}. Otherwise the console shows no history of tasks. */
-    default boolean supportsActivity() {
-        return false;
-    }
 
     /**
      * Stores the record in place of a record with the same minute and source, and deletes old records of all sources. A node that
@@ -376,12 +290,10 @@ public interface TaskStore extends AutoCloseable {
      *
      * @param keptFrom the earliest minute to keep
      */
-    default void saveActivity(ActivityRecord record, Instant keptFrom) {}
+    void saveActivity(ActivityRecord record, Instant keptFrom);
 
     /** Returns the records of this minute and of later minutes, the latest minute first. */
-    default List<ActivityRecord> activity(Instant from, int atMost) {
-        return List.of();
-    }
+    List<ActivityRecord> activity(Instant from, int atMost);
 
     /** Releases the resources of the store, but not those that it was given, such as a data source. */
     @Override

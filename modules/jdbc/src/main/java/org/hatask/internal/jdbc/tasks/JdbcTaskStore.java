@@ -352,11 +352,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     }
 
     @Override
-    public boolean supportsFailureHandlers() {
-        return true;
-    }
-
-    @Override
     public List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
         return updates.replace(changed, handlers);
     }
@@ -470,11 +465,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     }
 
     @Override
-    public boolean encrypts() {
-        return connections.settings().encryption().mode() != Encryption.Mode.OFF;
-    }
-
-    @Override
     public boolean checkKeys() {
         return keyScan.runBatch();
     }
@@ -506,11 +496,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     // Flow control
 
     @Override
-    public boolean supportsFlowControl() {
-        return true;
-    }
-
-    @Override
     public Map<String, LimitOverride> limitOverrides() {
         return overrides.read();
     }
@@ -521,11 +506,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     }
 
     // Batches
-
-    @Override
-    public boolean supportsBatches() {
-        return true;
-    }
 
     @Override
     public boolean changeBatch(BatchChange change) {
@@ -630,11 +610,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     @Override
     public int prune(Instant endedBefore, int atMost) {
         return history.prune(endedBefore, atMost);
-    }
-
-    @Override
-    public boolean supportsActivity() {
-        return true;
     }
 
     @Override

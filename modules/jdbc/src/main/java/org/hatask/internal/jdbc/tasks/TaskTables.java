@@ -121,8 +121,7 @@ final class TaskTables {
             throw new TaskTablesException(
                     "Durable tasks cannot be stored in the database of the data source " + settings.dataSourceName()
                             + ", which is " + product + " " + metaData.getDatabaseProductVersion() + ".",
-                    "Use PostgreSQL 12, MariaDB 10.6, MySQL 8.0, H2 2.2 or a later version, or set another "
-                            + "ha.task-store.type.",
+                    "Use PostgreSQL 12, MariaDB 10.6, MySQL 8.0, H2 2.2 or a later version.",
                     null);
         }
         return found;

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks a {@link TaskStore} that {@linkplain TaskStore#supportsBatches supports batches}. Extend this JUnit class in the same way as
+ * Checks the batches of a {@link TaskStore}. Extend this JUnit class in the same way as
  * {@link TaskStoreConformanceTest}.
  */
 @NullMarked
@@ -71,8 +71,6 @@ public abstract class BatchConformanceTest {
         BatchRecord first = batch(BatchState.STAGING, null, 0);
         BatchRecord second =
                 new BatchRecord(newId(), 0, BatchState.RUNNING, "owner", now, now.plusSeconds(9), TEXT.repeat(9000));
-
-        assertThat(store.supportsBatches()).isTrue();
         store.submitBatch(first);
         write(BatchChange.of(second));
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks the claims of a {@link TaskStore} that {@linkplain TaskStore#supportsFlowControl supports flow control}: concurrency, rate,
+ * Checks the claims of a {@link TaskStore}: concurrency, rate,
  * order, priority and fairness. Extend this JUnit class in the same way as {@link TaskStoreConformanceTest}.
  */
 @NullMarked

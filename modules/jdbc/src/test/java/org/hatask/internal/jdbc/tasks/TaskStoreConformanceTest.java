@@ -16,7 +16,6 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.removed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.reported;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.schedule;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -162,7 +161,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void flowValuesAreStoredUnchangedAndASummaryCutsALongKey() {
-        assumeTrue(store.supportsFlowControl());
         List<TaskRecord> tasks = Stream.of("", "a\0%00%25 ü€😀 ", "😀\0".repeat(5000), "%".repeat(300))
                 .map(key -> task("mail").build(store).withFlow(new TaskFlow(key, -7, true, "former")))
                 .toList();
@@ -176,7 +174,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void flowOverridesAreSharedChangedAndRemoved() {
-        assumeTrue(store.supportsFlowControl());
         LimitOverride slow = new LimitOverride(null, new Rate(100, Duration.ofDays(366)));
         store.overrideLimit("erp", new LimitOverride(5, null));
         store.overrideLimit("ERP", new LimitOverride(1, null));
@@ -386,7 +383,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void theDescriptionOfAFailureHandlerIsKeptAndCanChange() {
-        assumeTrue(store.supportsFailureHandlers());
         TaskRecord task = submit(task("mail").build(store).withOnFailure("first"));
         assertThat(store.summaries(List.of(task.id())).get(0).onFailure()).isEqualTo("first");
 
@@ -404,7 +400,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aHandlerIsStoredOnlyWithItsChange() {
-        assumeTrue(store.supportsFailureHandlers());
         List<TaskRecord> tasks = Stream.generate(() -> start(submit(task("mail").build(store))))
                 .limit(4)
                 .toList();
@@ -434,7 +429,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void concurrentFailuresOfOneTaskStoreOneHandler() throws Exception {
-        assumeTrue(store.supportsFailureHandlers());
         TaskRecord task = submit(task("mail").build(store));
         List<TaskRecord> handlers =
                 Stream.generate(() -> task("alert").build(store)).limit(8).toList();
@@ -898,7 +892,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void activityIsReplacedByItsSourceSharedAndDeletedWhenOld() {
-        assumeTrue(store.supportsActivity());
         Instant first = Instant.parse("2026-03-01T02:00:00Z");
         Instant second = first.plusSeconds(60);
         assertThat(store.activity(first, 10)).isEmpty();
@@ -996,7 +989,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void priorityOrdersTheClaimAcrossNamesAndIgnoresTasksThatAreNotDue() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         List<String> expected = List.of(
                 submitDue("bill", 1000, 1, null),
@@ -1019,7 +1011,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void priorityGivesWayToOverdueTasksOldestFirst() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         List<String> expected = List.of(
                 submitDue("mail", -5, 30, null),
@@ -1044,7 +1035,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void priorityHoldsWhenTheFirstTaskOfAHighPriorityCannotBeClaimed() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         submit(task("mail")
                 .at(store.now().minusSeconds(600))
@@ -1071,7 +1061,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingChangesAWaitingTaskInPlaceAndRejectsAStaleChange() {
-        assumeTrue(store.supportsFlowControl());
         TaskRecord first = replaceWaiting("1");
         TaskRecord update = task("mail")
                 .key("k")
@@ -1096,7 +1085,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingStartsANewSetOfAttemptsWithItsOwnTimeToLive() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         TaskRecord running = start(replaceWaiting("1"));
         change(lost(reported(running, "half", "1"), store.now(), "lost"));
@@ -1115,7 +1103,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingAClaimedTaskStoresOneSuccessorThatWaitsForIt() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         TaskRecord running = start(replaceWaiting("1"));
         change(cancel(replaceWaiting("2"), store.now()));
@@ -1136,7 +1123,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingLeavesAParkedOrFailedTaskAsItIs() {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         TaskRecord parked = change(parked(start(replaceWaiting("1")), store.now(), "bad arguments"));
         TaskRecord failed = change(expired(replaceWaiting("2"), store.now()));
@@ -1152,7 +1138,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingFromManyThreadsStoresOneTaskAndOneSuccessor() throws Exception {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         List<String> first = inParallel(6, number -> replaceWaiting("" + number).id());
         assertThat(first).containsOnly(start(find(first.get(0))).id());
@@ -1165,7 +1150,6 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void replacingDuringClaimsNeverLosesAnUpdateOrOverlapsTwoRuns() throws Exception {
-        assumeTrue(store.supportsFlowControl());
         register("w.1");
         Map<String, TaskRecord> lastWritten = new ConcurrentHashMap<>();
         Map<String, String> executed = new ConcurrentHashMap<>();

@@ -1,0 +1,37 @@
+package org.hatask.internal.durable;
+
+import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+
+/** Fails the startup of a node without a task store if a declaration needs the store. */
+final class TaskStoreCheck {
+
+    static final String REMEDY = "Add the dependency spring-boot-starter-jdbc and the driver of your database, and set"
+            + " ha.task-store.type=jdbc. For a first try, the embedded database com.h2database:h2 needs no other setting.";
+
+    private TaskStoreCheck() {}
+
+    static void checkWithoutStore(TaskRegistry tasks) {
+        refuseIf(tasks.defaultFailureHandler().isPresent(), "ha.durable.on-failure is set");
+        // These declarations come first, because they are the reason why the tasks that they name are durable.
+        for (TaskDefinition task : tasks.all()) {
+            refuseIf(task.then() != null, "Task '" + task + "' has then");
+            refuseIf(task.onFailure() != null, "Task '" + task + "' has onFailure");
+        }
+        for (TaskDefinition task : tasks.all()) {
+            refuseIf(task.isDurable(), "Task '" + task + "' is durable");
+            if (task.isStored()) {
+                refuseIf(task.flow().limit() != null, "The scheduled task '" + task + "' has a limit");
+                refuseIf(task.flow().priority() != 0, "The scheduled task '" + task + "' has a priority");
+            }
+        }
+    }
+
+    private static void refuseIf(boolean isDeclared, String declaration) {
+        if (isDeclared) {
+            throw new InvalidTaskException(
+                    declaration + ", but the application has no task store (ha.task-store.type is none).", REMEDY);
+        }
+    }
+}
