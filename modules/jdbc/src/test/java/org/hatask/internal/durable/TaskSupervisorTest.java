@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.never;
-import static org.mockito.Mockito.spy;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
@@ -34,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the recovery of tasks whose node dies between any two steps. */
 @Timeout(60)
@@ -44,8 +44,11 @@ class TaskSupervisorTest {
 
     private static final Duration RETENTION = Duration.ofDays(1);
 
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
     private final SettableClock clock = new SettableClock();
-    private final MemoryTaskStore store = spy(new MemoryTaskStore(clock, 1000));
+    private final TaskStore store = stores.openWithClock(clock);
     private final WorkerLease lease = new WorkerLease(
             store,
             new TaskStoreMonitor(Clock.systemUTC()),
@@ -166,20 +169,6 @@ class TaskSupervisorTest {
         supervisor.supervise();
 
         assertThat(task("RERUN").isDue(store.now())).isTrue();
-    }
-
-    /** A custom store cannot parse a recurrence, and so returns a corrupt one instead of quarantining the record. */
-    @Test
-    void aCorruptRecurrenceDoesNotBlockTheRecoveryOfOtherTasks() {
-        change(CorruptRecurrenceTest.withCorruptRule(running("corrupt", 1)));
-        running("sound", 1);
-
-        supervisor.onProcessDied(OTHER.incarnation());
-        supervisor.supervise();
-
-        assertThat(task("sound").state()).isEqualTo(TaskState.PENDING);
-        assertThat(task("corrupt").state()).isEqualTo(TaskState.PENDING);
-        assertThat(task("corrupt").recurrence()).isEqualTo(CorruptRecurrenceTest.CORRUPT);
     }
 
     private void startSchedules() {

@@ -3,20 +3,24 @@ package org.hatask.internal.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.BatchState;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class BatchStagingTest {
 
     private static final String ID = Batch.idFor("parent");
 
-    private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
 
     private BatchStaging stagingWithChild(@Nullable String parentId, int attempt, String arguments) {
         BatchStaging staging = new BatchStaging(

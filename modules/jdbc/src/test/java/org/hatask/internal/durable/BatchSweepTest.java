@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,15 +11,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.BatchState;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests what nodes see while a cancellation has reached only some children. */
 class BatchSweepTest {
 
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
     private final AtomicLong seconds = new AtomicLong(1000);
-    private final MemoryTaskStore store = new MemoryTaskStore(
-            ((InstantSource) () -> Instant.ofEpochSecond(seconds.get())).withZone(ZoneOffset.UTC), 10_000);
+    private final TaskStore store = stores.openWithClock(() -> Instant.ofEpochSecond(seconds.get()));
 
     @SuppressWarnings("NullAway") // A sweep needs neither the registry nor the cluster.
     private final BatchSteps steps =

@@ -3,9 +3,7 @@ package org.hatask.internal.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
-import java.time.Clock;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,11 +11,14 @@ import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ActivityRecorderTest {
 
-    private final TaskStore store =
-            new MemoryTaskStore(Clock.fixed(Instant.parse("2026-03-01T02:00:30Z"), ZoneOffset.UTC), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.openWithClock(() -> Instant.parse("2026-03-01T02:00:30Z"));
     private final FlakyStore network = new FlakyStore(store);
     private final Map<String, TaskStatistics.Totals> calls = new HashMap<>();
     private final AtomicLong nanos = new AtomicLong();

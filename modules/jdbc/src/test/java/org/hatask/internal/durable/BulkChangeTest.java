@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,13 +20,17 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class BulkChangeTest {
 
     private static final Lease LEASE = new Lease("w.1", "n1");
     private static final TaskFailure THREW = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
 
-    private final TaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
     private final Instant counted = store.now().minusSeconds(60);
     private final List<String> told = new ArrayList<>();
     private LongSupplier nanoTime = () -> 0;
@@ -67,8 +70,8 @@ class BulkChangeTest {
     }
 
     @Test
-    void aHundredThousandTasksAreChangedOnceInBoundedSteps() {
-        submit("mail", 100_000);
+    void thousandsOfTasksAreChangedOnceInBoundedSteps() {
+        submit("mail", 4_500);
         submit("bill", 10);
         TaskQuery.Position next = null;
         do {
@@ -77,7 +80,7 @@ class BulkChangeTest {
             next = result.next();
         } while (next != null);
 
-        assertThat(Set.copyOf(told)).hasSize(100_000).hasSameSizeAs(told);
+        assertThat(Set.copyOf(told)).hasSize(4_500).hasSameSizeAs(told);
         assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(10);
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.lang.reflect.Proxy;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.mockito.Mockito;
 
 @Timeout(60)
@@ -34,7 +34,10 @@ class ChangeWriterTest {
     private static final String WORKER = "w.1";
     private static final Lease LEASE = new Lease(WORKER, "n1");
 
-    private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
     private final FlakyStore flaky = new FlakyStore(store);
     private final ChangeWriter writer =
             new ChangeWriter(flaky.store(), EngineInternals.writer(flaky.store()), "ha-durable-writer");

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +17,14 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ThenHandoverTest {
 
@@ -36,7 +37,10 @@ class ThenHandoverTest {
         public void then() {}
     }
 
-    private final MemoryTaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
     private final TaskRecord then = TaskRecord.submitted(
                     BatchIds.then(BATCH, 1), "then", "()", "", store.now(), "n1", null, Duration.ZERO, null, 1)
             .leasedTo(new Lease("w.1", "n1"))

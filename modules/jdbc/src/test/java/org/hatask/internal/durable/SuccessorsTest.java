@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.TaskState;
@@ -11,12 +10,16 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class SuccessorsTest {
 
     private static final Lease LEASE = new Lease("w.1", "n1");
 
-    private final TaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
     private final Successors successors = new Successors(store, Duration.ofMinutes(1));
 
     private TaskRecord submit(String id, String predecessor) {

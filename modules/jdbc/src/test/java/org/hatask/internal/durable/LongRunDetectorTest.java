@@ -22,6 +22,7 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class LongRunDetectorTest {
 
@@ -34,9 +35,12 @@ class LongRunDetectorTest {
         public void mail() {}
     }
 
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final InstantSource time = () -> now;
-    private final TaskStore store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
+    private final TaskStore store = stores.openWithClock(time);
     private final List<TaskExecutor.AttemptSummary> unstored = new ArrayList<>();
     private final LongRunDetector longRuns = new LongRunDetector(
             store,

@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.doAnswer;
-import static org.mockito.Mockito.spy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -12,10 +11,12 @@ import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
+import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the lease with a clock that only the test advances. */
 @Timeout(60)
@@ -23,9 +24,12 @@ class WorkerLeaseTest {
 
     private static final Duration LENGTH = Duration.ofSeconds(1);
 
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
     private final AtomicLong nanos = new AtomicLong();
     private final InstantSource time = () -> Instant.EPOCH.plusNanos(nanos.get());
-    private final MemoryTaskStore store = spy(new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000));
+    private final TaskStore store = stores.openWithClock(time);
     private final FlakyStore flaky = new FlakyStore(store);
     private final AtomicInteger told = new AtomicInteger();
     private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));
@@ -83,10 +87,10 @@ class WorkerLeaseTest {
         assertThat(lease.isHeld()).isFalse();
 
         nanos.set(LENGTH.toNanos() - 1_000_000);
-        store.expire(Instant.MAX);
+        store.expire(Instant.ofEpochMilli(Long.MAX_VALUE));
         assertThat(store.workers()).containsExactly("abc.1");
         nanos.set(LENGTH.toNanos());
-        store.expire(Instant.MAX);
+        store.expire(Instant.ofEpochMilli(Long.MAX_VALUE));
         assertThat(store.workers()).isEmpty();
     }
 

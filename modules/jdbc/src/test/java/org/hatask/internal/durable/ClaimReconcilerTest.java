@@ -5,7 +5,6 @@ import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.NodeLoss;
@@ -14,15 +13,19 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @ExtendWith(OutputCaptureExtension.class)
 class ClaimReconcilerTest {
 
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
     @Test
     void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
-        TaskStore store = new MemoryTaskStore(Clock.systemUTC(), 1000);
+        TaskStore store = stores.open();
         TaskRecord running = TaskRecord.submitted(
                         "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .leasedTo(new Lease("w.1", "n1"))

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.Delivery.DURABLE;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -32,6 +31,7 @@ import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests which changes submit which handler, on nodes with different tasks. The clock stands still. */
 class FailureHandlersTest {
@@ -53,7 +53,10 @@ class FailureHandlersTest {
         public void alert(FailedTask failed) {}
     }
 
-    private final TaskStore store = new MemoryTaskStore(Clock.fixed(NOW, ZoneOffset.UTC), 1000);
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.openWithClock(() -> NOW);
     private final AtomicInteger lastId = new AtomicInteger();
     private final FailureHandlers withHandler = node(null, "mail", "refund");
     private final FailureHandlers withDefault = node("alert", "mailWithoutHandler", "refund", "alert");
@@ -261,9 +264,15 @@ class FailureHandlersTest {
     @Test
     void aCorruptDescriptionDoesNotPreventTheFailure() {
         for (String corrupt : List.of("", "own 0 0 refund", "own 1 1001 refund", "own 1 0 re\u0000fund")) {
-            TaskRecord task = change(withoutTasks, submit(withoutTasks, "[]"), stored -> stored.withOnFailure(corrupt));
+            String id = start(submit(withoutTasks, "[]")).id();
+            stores.jdbc().update("UPDATE ha_task SET on_failure = ? WHERE id = ?", corrupt, id);
 
-            assertThat(fail(withoutTasks, task).state()).isEqualTo(TaskState.FAILED);
+            TaskRecord failed = change(
+                    withoutTasks,
+                    store.find(List.of(id)).get(0),
+                    running -> Transitions.markFailed(running, NOW, THREW, null));
+
+            assertThat(failed.state()).isEqualTo(TaskState.FAILED);
         }
         assertThat(waiting(null)).isEmpty();
         assertThatExceptionOfType(CodecException.class)

@@ -1,0 +1,85 @@
+package org.hatask.internal.durable;
+
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
+
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Opens task stores in an empty H2 database, and drops that database after the test. */
+final class H2Stores implements AfterEachCallback {
+
+    private static final int MAX_PAYLOAD = 1000;
+
+    private final DataSource database =
+            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000");
+    private final List<JdbcTaskStore> opened = new ArrayList<>();
+
+    JdbcTemplate jdbc() {
+        return new JdbcTemplate(database);
+    }
+
+    JdbcTaskStore open() {
+        return open(database);
+    }
+
+    /** Opens a store that uses the test's clock instead of the database's, also in statements. Returns a Mockito spy. */
+    JdbcTaskStore openWithClock(InstantSource clock) {
+        JdbcTaskStore store = spy(open(new DelegatingDataSource(database) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                return withClock(super.getConnection(), clock);
+            }
+        }));
+        // The store would add the real time that has passed since its last reading.
+        doAnswer(call -> Instant.ofEpochMilli(clock.millis())).when(store).now();
+        return store;
+    }
+
+    private JdbcTaskStore open(DataSource dataSource) {
+        JdbcTaskStore store = new JdbcTaskStore(
+                dataSource,
+                new JdbcStoreSettings(
+                        "h2", "ha_task", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE));
+        opened.add(store);
+        store.afterPropertiesSet();
+        return store;
+    }
+
+    private static Connection withClock(Connection connection, InstantSource clock) {
+        return (Connection) Proxy.newProxyInstance(
+                H2Stores.class.getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("prepareStatement") && arguments[0] instanceof String sql) {
+                        arguments[0] =
+                                sql.replace(Database.H2.nowExpression(), "CAST(" + clock.millis() + " AS BIGINT)");
+                    }
+                    return AopUtils.invokeJoinpointUsingReflection(connection, method, arguments);
+                });
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) throws SQLException {
+        opened.forEach(JdbcTaskStore::close);
+        try (Connection connection = database.getConnection()) {
+            connection.createStatement().execute("SHUTDOWN");
+        }
+    }
+}
