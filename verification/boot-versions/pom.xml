@@ -23,6 +23,11 @@
       <artifactId>spring-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
 
     <!-- The tests start the jars of these modules. The dependencies make Maven build the jars first. -->
     <dependency>

@@ -24,6 +24,8 @@ server:
 
 ha:
   cluster: campaign
+  task-store:
+    type: jdbc
   groups:
     keys:
       partitions: 16

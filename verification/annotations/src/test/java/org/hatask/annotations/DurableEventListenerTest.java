@@ -31,12 +31,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.modulith.events.ApplicationModuleListener;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -111,7 +114,14 @@ class DurableEventListenerTest {
     @EnableAutoConfiguration
     @EnableAsync
     @Import(Mailer.class)
-    static class Shop {}
+    static class Shop {
+
+        @Bean(defaultCandidate = false)
+        @ConditionalOnProperty("ha.task-store.data-source")
+        DataSource otherDatabase() {
+            return new DriverManagerDataSource("jdbc:h2:mem:other-tasks;DB_CLOSE_DELAY=-1");
+        }
+    }
 
     private static HaTestCluster cluster;
     private static HaTestNode node;
@@ -289,7 +299,7 @@ class DurableEventListenerTest {
 
     @Test
     void aStoreThatCannotJoinTheTransactionIsReportedOnce(CapturedOutput output) {
-        HaTestNode other = cluster.add("other", "ha.cluster=other", "ha.task-store.type=memory");
+        HaTestNode other = cluster.add("other", "ha.cluster=other", "ha.task-store.data-source=otherDatabase");
         for (boolean commit : List.of(false, true)) {
             inTransaction(other, status -> {
                 other.context().publishEvent(new Placed(probe.id, null));

@@ -14,6 +14,9 @@ import java.util.TreeMap;
 import org.apache.curator.test.TestingServer;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.versions.ShopNode.ShopResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(900)
 @Proof
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
 class RollingUpgradeIT {
 
     private static final int SECONDS_BETWEEN_DELIVERIES = 10;
@@ -35,6 +39,7 @@ class RollingUpgradeIT {
     Path directory;
 
     private TestingServer zooKeeper;
+    private DatabaseServer database;
     private ShopNode n1;
     private ShopNode n2;
     private ShopNode n3;
@@ -45,11 +50,12 @@ class RollingUpgradeIT {
     @BeforeEach
     void startOnSpringBoot3() throws Exception {
         zooKeeper = TestZooKeeper.start(500);
+        database = DatabaseServer.postgreSql();
         n1 = new ShopNode("n1", directory, zooKeeper.getConnectString());
         n2 = new ShopNode("n2", directory, zooKeeper.getConnectString());
         n3 = new ShopNode("n3", directory, zooKeeper.getConnectString());
         for (ShopNode node : List.of(n1, n2, n3)) {
-            node.start(BOOT_3_5);
+            node.start(BOOT_3_5, database);
         }
         awaitMaster("n1", n1, n2, n3);
         for (ShopNode node : List.of(n1, n2, n3)) {
@@ -66,6 +72,7 @@ class RollingUpgradeIT {
             customer.close();
         }
         zooKeeper.close();
+        database.close();
     }
 
     @Test
@@ -110,7 +117,7 @@ class RollingUpgradeIT {
     /** Starts a node on Spring Boot 4. The customers slow down to free the CPU until the node responds. */
     private void startOnSpringBoot4(ShopNode node) throws Exception {
         nodeStarting = true;
-        node.start(BOOT_4_2);
+        node.start(BOOT_4_2, database);
         node.awaitResponse();
         nodeStarting = false;
         awaitMaster("n1", n1, n2, n3);

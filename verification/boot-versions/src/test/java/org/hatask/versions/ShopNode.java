@@ -13,6 +13,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
@@ -42,9 +44,24 @@ final class ShopNode implements AutoCloseable {
 
     /** Starts the process and returns immediately. */
     void start(UserApp app) throws IOException {
+        start(app.classPath());
+    }
+
+    /** Starts the process with durable tasks in the database, and returns immediately. */
+    void start(UserApp app, DatabaseServer database) throws IOException {
+        start(
+                app.classPathWithJdbc(),
+                "--spring.profiles.active=database",
+                "--spring.datasource.url=" + database.url(),
+                "--spring.datasource.username=" + database.user(),
+                "--ha.task-store.type=jdbc",
+                "--ha.jdbc.initialize-schema=always");
+    }
+
+    private void start(List<Path> classPath, String... arguments) throws IOException {
         process = JavaProcess.mainClass(UserApp.MAIN)
                 .name(id)
-                .classPath(app.classPath())
+                .classPath(classPath)
                 .lightweight()
                 .options("-Duser.home=" + directory.toAbsolutePath())
                 .logFile(directory.resolve(id + ".log"))
@@ -56,6 +73,7 @@ final class ShopNode implements AutoCloseable {
                         "--ha.zookeeper.tick-time=500ms",
                         "--management.endpoints.web.exposure.include=health,ha",
                         "--ha.zookeeper.connect-string=" + zooKeeper)
+                .arguments(arguments)
                 .start();
     }
 

@@ -1,5 +1,6 @@
 package org.hatask.versions;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -24,6 +25,8 @@ enum UserApp {
 
     private static final String CLASSES = "BOOT-INF/classes/";
     private static final String LIBRARIES = "BOOT-INF/lib/";
+    private static final String JDBC_LIBRARIES =
+            "(HikariCP|spring-(jdbc|tx)|spring-boot-(jdbc|sql|transaction|persistence))-\\d.*";
 
     private final String version;
     private boolean isUnpacked;
@@ -46,6 +49,21 @@ enum UserApp {
             libraries.sorted().forEach(classPath::add);
         }
         return classPath;
+    }
+
+    /** Returns the class path with Spring JDBC from the application's tests, and with this JVM's PostgreSQL driver. */
+    List<Path> classPathWithJdbc() throws IOException {
+        List<Path> classPath = classPath();
+        classPath.addAll(select(Files.readString(buildOutput("classpath")), JDBC_LIBRARIES));
+        classPath.addAll(select(System.getProperty("java.class.path"), "postgresql-.*"));
+        return classPath;
+    }
+
+    private static List<Path> select(String classPath, String fileNames) {
+        return Stream.of(classPath.strip().split(File.pathSeparator))
+                .map(Path::of)
+                .filter(library -> library.getFileName().toString().matches(fileNames))
+                .toList();
     }
 
     /** Returns a file in the application's build directory. */

@@ -1,7 +1,5 @@
 package com.example.shop;
 
-import java.util.concurrent.CompletableFuture;
-import org.hatask.Delivery;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.Retry;
@@ -31,11 +29,6 @@ public class Shop {
             throw new SoldOutException("no air at " + here());
         }
         return article + " by " + here();
-    }
-
-    @HaTask(name = "deliver", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 10))
-    public CompletableFuture<String> deliver(Order order) {
-        return CompletableFuture.completedFuture(order.pieces() + " " + order.article() + " delivered by " + here());
     }
 
     private String here() {

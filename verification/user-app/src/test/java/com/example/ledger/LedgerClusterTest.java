@@ -19,7 +19,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 @HaClusterTest(
         nodes = 2,
         classes = JpaTransactionTest.Application.class,
-        properties = {"spring.autoconfigure.exclude=", "spring.jpa.open-in-view=false"})
+        properties = {"spring.autoconfigure.exclude=", "spring.jpa.open-in-view=false", "ha.task-store.type=jdbc"})
 @Import(LedgerClusterTest.WrapsThePool.class)
 @Timeout(120)
 class LedgerClusterTest {

@@ -109,7 +109,7 @@ public final class CampaignCluster implements AutoCloseable {
     public void start() {
         try {
             Files.createDirectories(directory);
-            processes.put("db", database());
+            processes.put("db", Processes.database(directory, databasePort));
             addServers();
             addNodes();
         } catch (IOException e) {
@@ -128,14 +128,6 @@ public final class CampaignCluster implements AutoCloseable {
             throw new IllegalStateException(description + " did not start within " + START_TIMEOUT.toSeconds()
                     + "s; see the logs in " + directory + (nodePorts.isEmpty() ? "" : ": " + healthProblems()));
         }
-    }
-
-    private JavaProcess database() {
-        return Processes.jvm("db", directory, "org.h2.tools.Server")
-                .options("-Dh2.bindAddress=127.0.0.1")
-                .arguments("-tcp", "-tcpPort", Integer.toString(databasePort), "-ifNotExists")
-                .arguments("-baseDir", directory.resolve("h2").toString())
-                .build();
     }
 
     private void addServers() throws IOException {
@@ -290,8 +282,7 @@ public final class CampaignCluster implements AutoCloseable {
     }
 
     private String databaseUrl() {
-        // A paused writer keeps its lock, so other writers use a short lock timeout.
-        return "jdbc:h2:tcp://127.0.0.1:" + databasePort + "/./campaign;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=1000;USER=sa";
+        return Processes.databaseUrl(databasePort);
     }
 
     private boolean createTables() {

@@ -22,6 +22,20 @@ final class Processes {
                 .logFile(directory.resolve(name + ".log"));
     }
 
+    /** Returns an H2 server that is not started yet. */
+    static JavaProcess database(Path directory, int port) {
+        return jvm("db", directory, "org.h2.tools.Server")
+                .options("-Dh2.bindAddress=127.0.0.1")
+                .arguments("-tcp", "-tcpPort", Integer.toString(port), "-ifNotExists")
+                .arguments("-baseDir", directory.resolve("h2").toString())
+                .build();
+    }
+
+    static String databaseUrl(int port) {
+        // A paused writer keeps its lock, so other writers use a short lock timeout.
+        return "jdbc:h2:tcp://127.0.0.1:" + port + "/./campaign;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=1000;USER=sa";
+    }
+
     /** Returns a ZooKeeper server that is not started yet. */
     static JavaProcess zooKeeper(
             String name, Path directory, int clientPort, List<String> jvmOptions, List<String> settings) {

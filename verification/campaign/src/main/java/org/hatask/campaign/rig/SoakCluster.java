@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,15 +13,13 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.zookeeper.KeeperException;
-import org.apache.zookeeper.ZooKeeper;
 import org.hatask.support.Polling;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * The cluster of the soak test. Consists of a ZooKeeper server, several steady nodes, one node that is restarted continually,
- * and one JVM that starts and stops nodes in-process. Each is a separate process on the loopback interface.
+ * The cluster of the soak test. Consists of a ZooKeeper server, a database, several steady nodes, one node that is restarted
+ * continually, and one JVM that starts and stops nodes in-process. Each is a separate process on the loopback interface.
  */
 public final class SoakCluster implements AutoCloseable {
 
@@ -31,16 +28,12 @@ public final class SoakCluster implements AutoCloseable {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(180);
 
-    private static final String ACTIVITY = "/ha/campaign/task-activity";
-
-    /** One hour, and the time until the next write deletes the older znodes. */
-    private static final Duration ACTIVITY_RETENTION = Duration.ofMinutes(62);
-
     private final Path directory;
     private final List<String> steady;
     private final Election election;
     private final Http http = new Http();
     private final int zooKeeperPort = FreePorts.one();
+    private final int databasePort = FreePorts.one();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, JavaProcess> children = new HashMap<>();
     private final NodeRestarter restarter;
@@ -58,6 +51,7 @@ public final class SoakCluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        children.put("db", Processes.database(this.directory, databasePort));
         // The restarting nodes have the lowest ids, so with lowest-node-id their starts and stops change the master.
         Stream.concat(this.steady.stream(), Stream.of("k1")).forEach(name -> {
             nodePorts.put(name, FreePorts.one());
@@ -73,6 +67,7 @@ public final class SoakCluster implements AutoCloseable {
                 "--ha.node.host=127.0.0.1",
                 "--ha.security.key=" + CampaignCluster.KEY,
                 "--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeperPort,
+                "--spring.datasource.url=" + Processes.databaseUrl(databasePort),
                 "--soak.restarts=" + directory.resolve("restarts")));
         args.addAll(election.arguments());
         args.addAll(more);
@@ -85,6 +80,7 @@ public final class SoakCluster implements AutoCloseable {
 
     /** Starts all processes and waits until the steady nodes respond and the first restarts have happened. */
     public void start() {
+        children.get("db").start();
         children.get("z1").start();
         steady.forEach(name -> children.get(name).start());
         await("the steady nodes", () -> steady.stream().allMatch(this::responds));
@@ -141,28 +137,9 @@ public final class SoakCluster implements AutoCloseable {
                         process + " has exited; see " + children.get(process).logFile()));
     }
 
-    /** Returns the figures of the server. The number of znodes omits the activity of the last hour, which grows by design. */
+    /** Returns the figures of the server. */
     public Map<String, Long> readZooKeeper() {
-        Map<String, Long> figures = new HashMap<>(ResourceProbe.zooKeeper(zooKeeperPort));
-        figures.merge("zk_znode_count", -countRecentActivity(), Long::sum);
-        return figures;
-    }
-
-    /** The name of such a znode starts with its minute. Older znodes must have been deleted, so they count as a leak. */
-    private long countRecentActivity() {
-        long keptFrom = Instant.now().minus(ACTIVITY_RETENTION).toEpochMilli();
-        try (ZooKeeper client = new ZooKeeper("127.0.0.1:" + zooKeeperPort, 30_000, event -> {})) {
-            return client.getChildren(ACTIVITY, false).stream()
-                    .filter(name -> Long.parseLong(name.substring(0, name.indexOf('-'))) >= keptFrom)
-                    .count();
-        } catch (KeeperException.NoNodeException e) {
-            return 0;
-        } catch (IOException | KeeperException e) {
-            throw new IllegalStateException("The children of " + ACTIVITY + " could not be read", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("Interrupted while reading " + ACTIVITY, e);
-        }
+        return ResourceProbe.zooKeeper(zooKeeperPort);
     }
 
     /** Returns a steady node's cluster report, or empty if the node does not respond. */

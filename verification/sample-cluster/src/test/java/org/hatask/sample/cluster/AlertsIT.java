@@ -80,10 +80,8 @@ class AlertsIT extends ProcessTest {
     }
 
     private NodeProcess nodeOfAnotherCluster(int port) throws Exception {
-        List<String> properties = new ArrayList<>(List.of(
-                "--ha.cluster=another",
-                "--ha.task-store.type=memory",
-                "--ha.zookeeper.connect-string=" + zooKeeper.connectString()));
+        List<String> properties = new ArrayList<>(
+                List.of("--ha.cluster=another", "--ha.zookeeper.connect-string=" + zooKeeper.connectString()));
         properties.addAll(cluster.database().nodeArguments());
         return new NodeProcess("stray", port, directory, program(TroubleNode.class), properties, client);
     }

@@ -41,7 +41,7 @@ import org.springframework.util.StringUtils;
  * acknowledged task finishes, tasks with {@code retry} succeed, and tasks with {@code onNodeLoss = FAIL} never run twice. The
  * tasks record their runs in files.
  *
- * <p>{@code -Ddurable.jdbc.tasks}, {@code -Ddurable.zookeeper.tasks} and {@code -Ddurable.kills} enlarge the test. {@code
+ * <p>{@code -Ddurable.jdbc.tasks} and {@code -Ddurable.kills} enlarge the test. {@code
  * -Ddurable.seed} repeats the choice of victims, but not the timing.
  */
 @Timeout(420)
@@ -85,24 +85,13 @@ class DurableTasksIT extends ProcessTest {
                 "--spring.sql.init.schema-locations=classpath:schema.sql,"
                         + "classpath:org/hatask/durable/jdbc/schema-postgresql.sql");
 
-        prove("JDBC", Integer.getInteger("durable.jdbc.tasks", 10_000), 300, Integer.getInteger("durable.kills", 6));
-    }
-
-    @Test
-    void inZooKeeperNoTaskIsLostAndNoneRunsTwiceThatMustNot() throws Exception {
-        startNodes(null, "--ha.task-store.type=zookeeper");
-
-        prove(
-                "ZooKeeper",
-                Integer.getInteger("durable.zookeeper.tasks", 1_000),
-                50,
-                Integer.getInteger("durable.kills", 4));
+        prove(Integer.getInteger("durable.jdbc.tasks", 10_000), 300, Integer.getInteger("durable.kills", 6));
     }
 
     /** The node is paused until the next run has started on another node. */
     @Test
     void aRunOfAScheduleThatWasFrozenEndsWhenItWakesAndTheNextOneGoesOn() throws Exception {
-        startNodes(null, "--ha.task-store.type=zookeeper");
+        startNodes(null);
         awaitAgreement();
         client.schedule(cluster.nodes().get(0), "endless");
         NodeProcess frozen = awaitNote("begin endless", node -> true);
@@ -150,7 +139,7 @@ class DurableTasksIT extends ProcessTest {
         startCluster(SESSION, Duration.ofSeconds(20), program(ProofNode.class), database, all.toArray(String[]::new));
     }
 
-    private void prove(String store, int tasks, int perSecond, int kills) throws Exception {
+    private void prove(int tasks, int perSecond, int kills) throws Exception {
         awaitAgreement();
         submitter = cluster.nodes().get(0);
         Instant start = Instant.now();
@@ -175,9 +164,8 @@ class DurableTasksIT extends ProcessTest {
                 .collect(Collectors.groupingBy(Task::state, TreeMap::new, Collectors.counting()));
         long attempts = found.values().stream().mapToLong(Task::attempts).sum();
         report(
-                "FIGURE durable tasks, %s: %d submitted in %s, all over %s later: %s in %d attempts; %d kills, %d submissions sent"
+                "FIGURE durable tasks: %d submitted in %s, all over %s later: %s in %d attempts; %d kills, %d submissions sent"
                         + " again, refused: %s",
-                store,
                 acknowledged.size(),
                 millis(start, submitted),
                 millis(submitted, ended),

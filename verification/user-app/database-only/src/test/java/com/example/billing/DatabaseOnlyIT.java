@@ -48,7 +48,7 @@ class DatabaseOnlyIT {
         try (ConfigurableApplicationContext node = start(
                 "--ha.enabled=false",
                 "--ha.coordination.type=zookeeper",
-                "--ha.task-store.type=zookeeper",
+                "--ha.task-store.type=jdbc",
                 "--ha.zookeeper.embedded.ensemble=n1@127.0.0.1")) {
             assertRunsTasks(node.getBean(Billing.class));
         }
@@ -64,13 +64,6 @@ class DatabaseOnlyIT {
                         "APPLICATION FAILED TO START",
                         "ha.coordination.type is zookeeper, the default, but org.hatask:ha-zookeeper is not on",
                         "Set ha.coordination.type=jdbc");
-    }
-
-    @Test
-    void theZooKeeperTaskStoreFailsTheStartWithTheRemedy(CapturedOutput output) {
-        assertThatThrownBy(() -> start("--ha.task-store.type=zookeeper")).hasRootCauseInstanceOf(HaException.class);
-
-        assertThat(output).contains("APPLICATION FAILED TO START", "Set ha.task-store.type=jdbc");
     }
 
     private static void assertRunsTasks(Billing billing) throws Exception {
