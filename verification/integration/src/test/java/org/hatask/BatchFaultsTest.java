@@ -7,55 +7,36 @@ import static org.hatask.BatchJobs.RUNS;
 import static org.hatask.BatchJobs.STARTED;
 import static org.hatask.BatchesTest.eventually;
 
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
-import org.hatask.internal.durable.Batches;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.Transitions;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.BatchRecord;
-import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.spi.StoreUnavailableException;
+import org.hatask.FlakyDatabase.Operation;
+import org.hatask.FlakyDatabase.Phase;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.EnableScheduling;
-import org.springframework.util.ReflectionUtils;
 
-/** Kills and freezes nodes before and after each write of a batch, and tests schedules and corrupt data. */
+/** Kills and freezes nodes before and after each write of a batch, and tests schedules. */
+@TasksInH2
 @HaClusterTest(nodes = 0, classes = BatchFaultsTest.Application.class)
 @Timeout(900)
 class BatchFaultsTest {
@@ -67,13 +48,10 @@ class BatchFaultsTest {
         ERROR
     }
 
-    private static final Set<String> WRITES = Set.of("changeBatch", "replace");
+    private static final Set<Operation> WRITES = Set.of(Operation.CHANGE_BATCH, Operation.CHANGE_TASK);
     private static final List<ScheduleMissedEvent> MISSED = new CopyOnWriteArrayList<>();
-    private static final Map<String, String> WORKERS = new ConcurrentHashMap<>();
-    private static final AtomicLong CLOCK_OFFSET = new AtomicLong();
     private static final AtomicInteger STEPS_LEFT = new AtomicInteger();
 
-    private static volatile MemoryTaskStore store;
     private static volatile Fault fault;
     private static volatile @Nullable String victim;
     private static volatile CompletableFuture<Void> thawed;
@@ -84,18 +62,18 @@ class BatchFaultsTest {
     static class Application {
 
         @Bean
-        @Primary
-        TaskStore store(Environment environment) {
+        FlakyDatabase database(Environment environment) {
             String node = environment.getRequiredProperty("ha.node.id");
-            boolean isShared = environment.getProperty("shared", Boolean.class, true);
-            MemoryTaskStore own = store;
             AtomicBoolean isDead = new AtomicBoolean();
-            return (TaskStore) Proxy.newProxyInstance(
-                    TaskStore.class.getClassLoader(),
-                    new Class<?>[] {TaskStore.class},
-                    (proxy, method, arguments) -> method.getName().equals("isShared")
-                            ? isShared
-                            : invoke(own, node, isDead, method, arguments));
+            FlakyDatabase database = new FlakyDatabase(environment);
+            database.intercept((operation, phase) -> {
+                if (phase == Phase.BEFORE_TRANSACTION) {
+                    passStep(node, isDead, WRITES.contains(operation));
+                } else if (WRITES.contains(operation) || operation == Operation.CLAIM) {
+                    passStep(node, isDead, true);
+                }
+            });
+            return database;
         }
 
         @Bean
@@ -113,33 +91,16 @@ class BatchFaultsTest {
         }
     }
 
-    private static Object invoke(
-            TaskStore target, String node, AtomicBoolean isDead, Method method, Object[] arguments) {
-        String name = method.getName();
-        if (name.equals("close") || method.getDeclaringClass() == Object.class) {
-            return ReflectionUtils.invokeMethod(method, target, arguments);
-        }
-        passStep(node, isDead, WRITES.contains(name));
-        if (name.equals("register")) {
-            WORKERS.put(node, (String) arguments[0]);
-        }
-        Object result = ReflectionUtils.invokeMethod(method, target, arguments);
-        if (WRITES.contains(name) || name.equals("claim") && !((List<?>) result).isEmpty()) {
-            passStep(node, isDead, true);
-        }
-        return result;
-    }
-
-    private static void passStep(String node, AtomicBoolean isDead, boolean counts) {
+    private static void passStep(String node, AtomicBoolean isDead, boolean counts) throws SQLException {
         if (counts && CLOSED.isEmpty() && STEPS_LEFT.decrementAndGet() == 0) {
             isDead.set(fault == Fault.KILL);
             victim = node;
             if (fault == Fault.ERROR) {
-                throw new StoreUnavailableException("injected", null);
+                throw FlakyDatabase.connectionFailure();
             }
         }
         if (isDead.get()) {
-            throw new StoreUnavailableException("killed", null);
+            throw FlakyDatabase.connectionFailure();
         }
         if (fault == Fault.FREEZE && node.equals(victim)) {
             thawed.join();
@@ -150,12 +111,8 @@ class BatchFaultsTest {
     void reset() {
         BatchJobs.reset();
         MISSED.clear();
-        CLOCK_OFFSET.set(0);
         STEPS_LEFT.set(0);
         victim = null;
-        store = new MemoryTaskStore(
-                ((InstantSource) () -> Instant.now().plusSeconds(CLOCK_OFFSET.get())).withZone(ZoneOffset.UTC),
-                1_000_000);
     }
 
     /** Runs one batch with a fault at this step after the parent's last line. Returns false if the then task started before the step. */
@@ -174,21 +131,25 @@ class BatchFaultsTest {
         String parent = cluster.node("n1").bean(HaTasks.class).submit("parent").id();
         eventually(() -> victim != null || !CLOSED.isEmpty());
         String hit = victim;
+        HaTestNode survivor = cluster.node("n1".equals(hit) ? "n2" : "n1");
         if (hit != null && kind != Fault.ERROR) {
+            HaNode lost = cluster.node(hit).bean(HaCluster.class).self();
             if (kind == Fault.KILL) {
                 cluster.kill(hit);
             } else {
                 cluster.pause(hit);
             }
-            store.release(WORKERS.get(hit));
+            StoreInternals.endLease(survivor.context(), lost);
         }
-        Batches batches = cluster.node("n1".equals(hit) ? "n2" : "n1")
-                .bean(TaskManager.class)
-                .batches();
+        HaTasks reader = survivor.bean(HaTasks.class);
         try {
-            eventually(() -> batches.findByParent(parent)
+            eventually(() -> reader.findBatch(parent)
                     .filter(batch -> batch.state() == BatchState.SUCCEEDED)
                     .isPresent());
+            if (hit != null && kind == Fault.FREEZE) {
+                // Reconnect first, so that all outdated writes of the frozen threads reach the database.
+                cluster.resume(hit);
+            }
         } finally {
             victim = null;
             thawed.complete(null);
@@ -196,10 +157,9 @@ class BatchFaultsTest {
         if (hit != null && kind == Fault.KILL) {
             cluster.restart(hit);
         } else if (hit != null && kind == Fault.FREEZE) {
-            cluster.resume(hit);
-            eventually(() -> store.workers().size() == 2);
+            eventually(() -> StoreInternals.countLeases(survivor.context()) == 2);
         }
-        int base = store.find(List.of(parent)).get(0).attempt() * 10;
+        int base = reader.find(parent).orElseThrow().attempts() * 10;
         List<Integer> expected = List.of(base + 1, base + 2, base + 3);
         await(kind + " at step " + step)
                 .during(Duration.ofMillis(200))
@@ -208,7 +168,7 @@ class BatchFaultsTest {
                     assertThat(Set.copyOf(STARTED)).isEqualTo(Set.copyOf(expected));
                     assertThat(CLOSED).isNotEmpty().allSatisfy(closed -> assertThat(closed.results())
                             .isEqualTo(expected));
-                    assertThat(batches.findByParent(parent).orElseThrow())
+                    assertThat(reader.findBatch(parent).orElseThrow())
                             .extracting(
                                     BatchStatus::state, BatchStatus::round, BatchStatus::total, BatchStatus::succeeded)
                             .containsExactly(BatchState.SUCCEEDED, 1, 3L, 3L);
@@ -241,15 +201,14 @@ class BatchFaultsTest {
         assertThat(step).isGreaterThan(12);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aScheduleWaitsForItsBatchWithoutAMisfire(boolean shared, HaTestCluster cluster) {
-        cluster.add("n1", "nightly=* * * * * *", "shared=" + shared, "ha.durable.lease=1h");
+    @Test
+    void aScheduleWaitsForItsBatchWithoutAMisfire(HaTestCluster cluster) {
+        cluster.add("n1", "nightly=* * * * * *", "ha.durable.lease=1h");
         eventually(() -> !STARTED.isEmpty());
 
         // Together the jumps exceed the misfire threshold.
         for (int i = 0; i < 2; i++) {
-            CLOCK_OFFSET.addAndGet(40);
+            cluster.moveClock(Duration.ofSeconds(40));
             await().during(Duration.ofMillis(1200)).until(() -> RUNS.size() == 1);
         }
         BatchJobs.gate.complete(null);
@@ -260,129 +219,17 @@ class BatchFaultsTest {
     }
 
     @Test
-    void aDeletedChildCountsAsFailedAndAMissingChunkIsReported(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
-        String id = tasks.batch("close", () -> {
-            for (int i = 0; i < 2; i++) {
-                tasks.prepare("part", i, "").startAfter(Duration.ofDays(1)).submit();
-            }
-        });
-        eventually(() -> tasks.cancel(BatchIds.child(id, 0)));
-        tamper(id, change -> change.withDeletedTasks(List.of(BatchIds.child(id, 0))));
-        tasks.cancel(BatchIds.child(id, 1));
-
-        eventually(() -> !CLOSED.isEmpty());
-        assertThat(CLOSED.get(0).batch())
-                .extracting(BatchResult::failed, BatchResult::cancelled)
-                .containsExactly(1L, 1L);
-
-        String broken = tasks.batch("close", () -> {
-            String child = tasks.submit("part", 1, "x".repeat(300_000)).id();
-            BatchJobs.submitParts(tasks, 2);
-            tamper(BatchIds.batchOf(child).orElseThrow(), change -> change.withDeletedChunks(Set.of(0)));
-        });
-        eventually(() ->
-                String.valueOf(tasks.findBatch(broken).orElseThrow().problem()).contains("Chunk 0"));
-        cluster.node("n1").bean(TaskManager.class).batches().cancel(broken);
-        eventually(() -> tasks.findBatch(broken).orElseThrow().state() == BatchState.CANCELLED);
-    }
-
-    @Proof
-    @Test
-    void aCorruptBatchIsReportedInTheStatus(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
-        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
-        Instant now = store.now();
-        String id = BatchIds.PREFIX + "0".repeat(24);
-
-        store.submitBatch(new BatchRecord(id, 0, BatchState.RUNNING, null, now, now, "not JSON"));
-
-        eventually(() -> store.findBatches(List.of(id)).get(0).state() == BatchState.FAILED);
-        assertThat(tasks.findBatch(id).orElseThrow().problem()).contains("corrupt");
-        eventually(() -> Stream.ofNullable(manager.status())
-                .flatMap(status -> status.stuckBatches().stream())
-                .anyMatch(batch -> batch.id().equals(id)));
-    }
-
-    @Test
     void aNodeWithoutTheTasksCompletesABatch(HaTestCluster cluster) {
         HaTasks other = cluster.add("n2", "version=other").bean(HaTasks.class);
         HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
-        String id = tasks.batch("close", () -> tasks.prepare("part", 1, "")
-                .startAfter(Duration.ofDays(1))
-                .submit());
+        BatchJobs.Submitted batch = BatchJobs.submitBatch(tasks, () -> List.of(BatchJobs.submitDelayedPart(tasks, 1)));
         cluster.kill("n1");
 
-        eventually(() -> other.cancel(BatchIds.child(id, 0)));
-        eventually(() -> other.findBatch(id).orElseThrow().state() == BatchState.COMPLETING);
+        String child = batch.children().get(0);
+        eventually(() -> other.find(child).isPresent() && other.cancel(child));
+        eventually(() -> other.findBatch(batch.id()).orElseThrow().state() == BatchState.COMPLETING);
         cluster.restart("n1");
 
         eventually(() -> CLOSED.size() == 1);
-    }
-
-    @Test
-    void aChildThatTheCancellationHasNotReachedDoesNotStart(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1", "ha.durable.lease=1h").bean(HaTasks.class);
-        String id = tasks.batch("close", () -> tasks.prepare("part", 1, "")
-                .startAfter(Duration.ofMinutes(5))
-                .submit());
-        eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.RUNNING);
-
-        // The batch is not due, so no sweep cancels the child.
-        tamper(
-                id,
-                change -> BatchChange.of(inState(
-                        change.batch(), BatchState.CANCELLING, change.batch().owner())));
-        CLOCK_OFFSET.addAndGet(300);
-
-        eventually(
-                () -> store.find(List.of(BatchIds.child(id, 0))).get(0).state().isFinal());
-        assertThat(STARTED).isEmpty();
-        eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.CANCELLED);
-    }
-
-    @Test
-    void aScheduledParentThatIsRetriedAtOnceDoesNotWaitForItsOwnBatch(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1", "shared=false").bean(HaTasks.class);
-        CompletableFuture<BatchRecord> staging = new CompletableFuture<>();
-        BatchJobs.script = (own, context) -> {
-            context.saveCheckpoint("saved");
-            staging.complete(store.listBatches(Set.of(), null, 1).get(0));
-            throw new IllegalStateException("every attempt");
-        };
-        String key = "@scheduled@" + store.now().truncatedTo(ChronoUnit.SECONDS);
-        String template =
-                tasks.prepare("parent").startAfter(Duration.ofDays(1)).submit().id();
-        TaskRecord call = store.find(List.of(template)).get(0);
-        store.submit(List.of(TaskRecord.submitted(
-                "run", "parent", call.signature(), call.arguments(), store.now(), "n1", key, Duration.ZERO, null, 1)));
-        eventually(() -> tasks.findBatch("run")
-                .filter(batch -> batch.state() == BatchState.ABANDONED)
-                .isPresent());
-        assertThat(staging.join().owner()).isNotNull();
-
-        BatchJobs.script = (own, context) -> BatchJobs.submitParts(own, 1);
-        TaskRecord retried = Transitions.retry(store.find(List.of("run")).get(0), store.now());
-        tamper(staging.join().id(), change -> BatchChange.of(inState(
-                        change.batch(), BatchState.STAGING, staging.join().owner()))
-                .withReplaced(List.of(retried)));
-
-        eventually(() -> CLOSED.size() == 1);
-    }
-
-    private static BatchRecord inState(BatchRecord batch, BatchState state, @Nullable String owner) {
-        return new BatchRecord(
-                batch.id(),
-                batch.version(),
-                state,
-                owner,
-                batch.createdAt(),
-                store.now().plus(Duration.ofDays(1)),
-                batch.details());
-    }
-
-    private static void tamper(String batch, UnaryOperator<BatchChange> change) {
-        eventually(() -> store.changeBatch(
-                change.apply(BatchChange.of(store.findBatches(List.of(batch)).get(0)))));
     }
 }

@@ -26,6 +26,7 @@ final class FlakyDatabase extends HikariDataSource {
         /** Checks whether a claimed task may start. */
         CHECK_START,
         CHANGE_TASK,
+        CHANGE_BATCH,
         RENEW_LEASE,
         POLL_RESULTS,
         EXPIRE_TASKS,

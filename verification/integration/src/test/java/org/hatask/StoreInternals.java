@@ -33,6 +33,11 @@ final class StoreInternals {
         node.getBean(TaskManager.class).limits().override(name, new LimitOverride(concurrency, null));
     }
 
+    /** Returns the number of nodes that have a lease in the task store. */
+    static int countLeases(ApplicationContext node) {
+        return node.getBean(TaskStore.class).workers().size();
+    }
+
     /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
     static void endLease(ApplicationContext survivor, HaNode lost) {
         TaskStore store = survivor.getBean(TaskStore.class);
@@ -68,6 +73,7 @@ final class StoreInternals {
         return switch (storeMethod) {
             case "claim" -> Operation.CLAIM;
             case "replace" -> Operation.CHANGE_TASK;
+            case "changeBatch" -> Operation.CHANGE_BATCH;
             case "renew" -> Operation.RENEW_LEASE;
             case "summaries" -> Operation.POLL_RESULTS;
             case "outdated" -> Operation.EXPIRE_TASKS;
