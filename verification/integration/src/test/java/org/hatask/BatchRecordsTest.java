@@ -1,26 +1,18 @@
 package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.hatask.BatchJobs.CLOSED;
-import static org.hatask.BatchJobs.RUNS;
 import static org.hatask.BatchJobs.STARTED;
 import static org.hatask.BatchesTest.eventually;
 
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
@@ -38,21 +30,15 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Primary;
-import org.springframework.context.event.EventListener;
-import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.EnableScheduling;
-import org.springframework.util.ReflectionUtils;
 
-/** Tests batches whose stored records are changed behind the engine, and batches in a store that nodes do not share. */
+/** Tests batches whose stored records are changed behind the engine. */
 @HaClusterTest(nodes = 0, classes = BatchRecordsTest.Application.class)
+@TasksInH2
 @Timeout(900)
 class BatchRecordsTest {
 
-    private static final List<ScheduleMissedEvent> MISSED = new CopyOnWriteArrayList<>();
-    private static final AtomicLong CLOCK_OFFSET = new AtomicLong();
-
-    private static volatile MemoryTaskStore store;
+    private static volatile TaskStore store;
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
@@ -60,59 +46,20 @@ class BatchRecordsTest {
     static class Application {
 
         @Bean
-        @Primary
-        TaskStore store(Environment environment) {
-            boolean isShared = environment.getProperty("shared", Boolean.class, true);
-            MemoryTaskStore own = store;
-            return (TaskStore) Proxy.newProxyInstance(
-                    TaskStore.class.getClassLoader(),
-                    new Class<?>[] {TaskStore.class},
-                    (proxy, method, arguments) -> method.getName().equals("isShared")
-                            ? isShared
-                            : ReflectionUtils.invokeMethod(method, own, arguments));
-        }
-
-        @Bean
         BatchJobs jobs(ObjectProvider<HaTasks> tasks) {
             return new BatchJobs(tasks);
-        }
-
-        @EventListener
-        void on(ScheduleMissedEvent event) {
-            MISSED.add(event);
         }
     }
 
     @BeforeEach
-    void reset() {
+    void reset(HaTestCluster cluster) {
         BatchJobs.reset();
-        MISSED.clear();
-        CLOCK_OFFSET.set(0);
-        store = new MemoryTaskStore(
-                ((InstantSource) () -> Instant.now().plusSeconds(CLOCK_OFFSET.get())).withZone(ZoneOffset.UTC),
-                1_000_000);
-    }
-
-    @Test
-    void aScheduleThatIsNotStoredWaitsForItsBatchWithoutAMisfire(HaTestCluster cluster) {
-        cluster.add("n1", "nightly=* * * * * *", "shared=false", "ha.durable.lease=1h");
-        eventually(() -> !STARTED.isEmpty());
-
-        // Together the jumps exceed the misfire threshold.
-        for (int i = 0; i < 2; i++) {
-            CLOCK_OFFSET.addAndGet(40);
-            await().during(Duration.ofMillis(1200)).until(() -> RUNS.size() == 1);
-        }
-        BatchJobs.gate.complete(null);
-
-        eventually(() -> RUNS.size() > 1);
-        assertThat(CLOSED.get(0).batch().scheduledTime()).contains(RUNS.get(0));
-        assertThat(MISSED).isEmpty();
+        store = cluster.add("n1", "ha.durable.lease=1h").bean(TaskStore.class);
     }
 
     @Test
     void aDeletedChildCountsAsFailedAndAMissingChunkIsReported(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         String id = tasks.batch("close", () -> {
             for (int i = 0; i < 2; i++) {
                 tasks.prepare("part", i, "").startAfter(Duration.ofDays(1)).submit();
@@ -141,7 +88,7 @@ class BatchRecordsTest {
     @Proof
     @Test
     void aCorruptBatchIsReportedInTheStatus(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1").bean(HaTasks.class);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         TaskManager manager = cluster.node("n1").bean(TaskManager.class);
         Instant now = store.now();
         String id = BatchIds.PREFIX + "0".repeat(24);
@@ -157,7 +104,7 @@ class BatchRecordsTest {
 
     @Test
     void aChildThatTheCancellationHasNotReachedDoesNotStart(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1", "ha.durable.lease=1h").bean(HaTasks.class);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         String id = tasks.batch("close", () -> tasks.prepare("part", 1, "")
                 .startAfter(Duration.ofMinutes(5))
                 .submit());
@@ -168,7 +115,7 @@ class BatchRecordsTest {
                 id,
                 change -> BatchChange.of(inState(
                         change.batch(), BatchState.CANCELLING, change.batch().owner())));
-        CLOCK_OFFSET.addAndGet(300);
+        cluster.moveClock(Duration.ofMinutes(5));
 
         eventually(
                 () -> store.find(List.of(BatchIds.child(id, 0))).get(0).state().isFinal());
@@ -178,7 +125,7 @@ class BatchRecordsTest {
 
     @Test
     void aScheduledParentThatIsRetriedAtOnceDoesNotWaitForItsOwnBatch(HaTestCluster cluster) {
-        HaTasks tasks = cluster.add("n1", "shared=false").bean(HaTasks.class);
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         CompletableFuture<BatchRecord> staging = new CompletableFuture<>();
         BatchJobs.script = (own, context) -> {
             context.saveCheckpoint("saved");

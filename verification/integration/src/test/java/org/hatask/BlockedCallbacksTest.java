@@ -25,6 +25,7 @@ import reactor.core.publisher.Mono;
         classes = {EngineAlone.Application.class, BlockedCallbacksTest.Desk.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
+@TasksInH2
 class BlockedCallbacksTest {
 
     private static final Duration LONG = Duration.ofSeconds(30);

@@ -7,13 +7,11 @@ import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.withSettings;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.internal.durable.CleanupBlocker;
-import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -22,7 +20,6 @@ import org.mockito.AdditionalAnswers;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.stereotype.Component;
 
 @HaClusterTest(classes = CancellationBesideOldTransactionTest.Application.class, nodes = 1)
@@ -39,13 +36,12 @@ class CancellationBesideOldTransactionTest {
 
         /** Returns a store that reports a blocker, and whose scan of the claimed tasks shows no cancellation. */
         @Bean
-        @Primary
-        TaskStore store() {
+        TaskStore haTaskStore() {
             TaskStore store = mock(
                     TaskStore.class,
                     withSettings()
                             .extraInterfaces(CleanupBlocker.Check.class)
-                            .defaultAnswer(AdditionalAnswers.delegatesTo(new MemoryTaskStore(Clock.systemUTC(), 100))));
+                            .defaultAnswer(AdditionalAnswers.delegatesTo(StoreInternals.newStore())));
             doReturn(new CleanupBlocker("a report", Duration.ofHours(1), 1_000_000))
                     .when((CleanupBlocker.Check) store)
                     .checkCleanup();

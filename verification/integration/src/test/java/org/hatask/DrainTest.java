@@ -32,6 +32,7 @@ import org.springframework.stereotype.Component;
         nodes = 2,
         classes = {EngineAlone.Application.class, DrainTest.Desk.class})
 @Timeout(120)
+@TasksInH2
 class DrainTest {
 
     private static final Duration SOON = Duration.ofSeconds(15);

@@ -19,6 +19,7 @@ import org.springframework.stereotype.Component;
         classes = {EngineAlone.Application.class, DurablePlacesTest.Desk.class},
         properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
 @Timeout(120)
+@TasksInH2
 class DurablePlacesTest {
 
     private static final CountDownLatch GATE = new CountDownLatch(1);

@@ -3,14 +3,12 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
-import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
@@ -24,7 +22,6 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
@@ -36,7 +33,7 @@ import org.springframework.stereotype.Component;
 @Timeout(120)
 class DurableStartTest {
 
-    private static final TaskStore STORE = new MemoryTaskStore(Clock.systemUTC(), 10_000);
+    private static final TaskStore STORE = StoreInternals.newStore();
     private static final Map<String, FlakyStore> LINES = new ConcurrentHashMap<>();
     private static final Map<String, AtomicInteger> RUNS = new ConcurrentHashMap<>();
     private static HaTestCluster nodes;
@@ -47,8 +44,7 @@ class DurableStartTest {
     static class Application {
 
         @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store(Environment environment) {
+        TaskStore haTaskStore(Environment environment) {
             FlakyStore line = new FlakyStore(STORE).withoutStartOnClaim();
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
             return line.store();

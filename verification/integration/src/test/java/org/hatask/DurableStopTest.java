@@ -32,7 +32,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
@@ -124,8 +123,7 @@ class DurableStopTest {
         }
 
         @Bean(destroyMethod = "")
-        @Primary
-        TaskStore store(DataSource dataSource, Environment environment) {
+        TaskStore haTaskStore(DataSource dataSource, Environment environment) {
             String node = environment.getRequiredProperty("ha.node.id");
             JdbcTaskStore real = new JdbcTaskStore(
                     dataSource,

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -12,14 +11,11 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.internal.durable.MemoryTaskStore;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -43,12 +39,6 @@ class EncryptedTasksTest {
         @Bean
         Bank bank() {
             return new Bank();
-        }
-
-        @Bean
-        @ConditionalOnProperty("own-store")
-        TaskStore ownStore() {
-            return new MemoryTaskStore(Clock.systemUTC(), 1000);
         }
     }
 
@@ -133,13 +123,5 @@ class EncryptedTasksTest {
         jdbc.update("UPDATE ha_task SET due_at = 0");
         start(ENCRYPT, NEW_KEY);
         await().untilAsserted(() -> assertThat(PAID).containsExactlyInAnyOrder(SECRET + "-once", SECRET + "-rent"));
-    }
-
-    @Test
-    @Proof
-    void aStoreOfTheApplicationThatDoesNotEncryptFailsTheStart() {
-        assertThatException()
-                .isThrownBy(() -> start(ENCRYPT, "own-store=true"))
-                .withStackTraceContaining("MemoryTaskStore does not encrypt");
     }
 }

@@ -34,6 +34,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 import org.springframework.test.context.bean.override.mockito.MockitoSpyBean;
 import org.springframework.test.context.transaction.AfterTransaction;
@@ -45,11 +46,12 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Mono;
 
-/** Checks that the tests that an application had before it used tasks still pass, without any property. */
+/** Checks that the tests that an application had before it used tasks still pass, without any property for tests. */
 @Timeout(120)
 @EachGeneration
 @ExtendWith(OutputCaptureExtension.class)
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
+@TestPropertySource(properties = "ha.task-store.type=jdbc")
 class ExistingTestsTest {
 
     static class Stock {

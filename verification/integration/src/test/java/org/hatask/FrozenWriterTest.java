@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.spi.JdbcFence;
 import org.hatask.support.jdbc.DatabaseKind;
@@ -36,7 +37,10 @@ import org.springframework.stereotype.Component;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests two nodes with default settings and HikariCP's default pool while a transaction keeps a fence locked. */
-@HaClusterTest(classes = FrozenWriterTest.Application.class, nodes = 2, properties = "ha.groups.accounts.partitions=8")
+@HaClusterTest(
+        classes = FrozenWriterTest.Application.class,
+        nodes = 2,
+        properties = {"ha.groups.accounts.partitions=8", "ha.task-store.type=jdbc", "ha.jdbc.initialize-schema=always"})
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Timeout(120)
 class FrozenWriterTest {
@@ -49,7 +53,7 @@ class FrozenWriterTest {
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    @ImportAutoConfiguration(HaFenceAutoConfiguration.class)
+    @ImportAutoConfiguration({HaFenceAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     @Import(Ledger.class)
     static class Application {
 

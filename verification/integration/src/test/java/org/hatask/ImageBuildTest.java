@@ -140,7 +140,7 @@ class ImageBuildTest {
         return JavaProcess.mainClass(mainClass)
                 .lightweight()
                 .classPath(classPath)
-                .options("-Duser.home=" + home, "-Dlogging.level.org.hatask=INFO")
+                .options("-Duser.home=" + home, "-Dha.task-store.type=jdbc", "-Dlogging.level.org.hatask=INFO")
                 .logFile(directory.resolve(++runs + ".log"));
     }
 

@@ -43,6 +43,7 @@ import org.springframework.stereotype.Component;
             "management.endpoints.web.exposure.include=ha"
         })
 @Timeout(120)
+@TasksInH2
 class InterruptedTasksTest {
 
     private static final Map<String, List<Start>> STARTS = new ConcurrentHashMap<>();

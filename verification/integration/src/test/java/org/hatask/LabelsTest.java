@@ -49,12 +49,14 @@ import org.springframework.scheduling.annotation.Scheduled;
         labels = {"gpu1=gpu", "gpu2=gpu,eu"},
         properties = "management.endpoints.web.exposure.include=ha")
 @Timeout(120)
+@TasksInH2
 class LabelsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
+    @Boot.ImportDataSource
     @EnableScheduling
     @ImportAutoConfiguration({
         HaEndpointAutoConfiguration.class,
@@ -277,7 +279,7 @@ class LabelsTest {
     void aStandaloneNodeHasEveryLabel() {
         try (var context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .run("--ha.enabled=false")) {
+                .run("--ha.enabled=false", "--ha.task-store.type=jdbc")) {
             assertThat(context.getBean(Work.class).render()).isEqualTo("alone");
             assertThat(context.getBean(Work.class).train()).isEqualTo("alone");
         }

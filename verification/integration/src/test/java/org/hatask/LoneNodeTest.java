@@ -12,6 +12,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -27,16 +28,21 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootContextLoader;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.BootstrapUtils;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.context.MergedContextConfiguration;
 
 /** Checks that a {@link SpringBootTest} without cluster settings runs as a single-node cluster. */
 @Timeout(120)
@@ -115,7 +121,6 @@ class LoneNodeTest {
     @SpringBootTest(
             classes = Application.class,
             properties = {
-                Boot.NO_DATABASE,
                 "ha.zookeeper.connect-string=zk.example.com:2181",
                 "ha.task-store.type=jdbc",
                 "ha.node.accepts-tasks=false",
@@ -157,7 +162,10 @@ class LoneNodeTest {
     }
 
     @Nested
-    @SpringBootTest(classes = Application.class, webEnvironment = WebEnvironment.NONE, properties = Boot.NO_DATABASE)
+    @SpringBootTest(
+            classes = Application.class,
+            webEnvironment = WebEnvironment.NONE,
+            properties = "ha.task-store.type=jdbc")
     class WithoutTheWeb {
 
         @Test
@@ -170,7 +178,7 @@ class LoneNodeTest {
     @SpringBootTest(
             classes = Application.class,
             webEnvironment = WebEnvironment.RANDOM_PORT,
-            properties = {Boot.NO_DATABASE, "spring.application.name=shop"})
+            properties = {"ha.task-store.type=jdbc", "spring.application.name=shop"})
     class BesideARunningApplication {
 
         @TempDir
@@ -205,6 +213,8 @@ class LoneNodeTest {
             try (ConfigurableApplicationContext running = TestNodes.application(Application.class)
                     .properties(
                             TestNodes.KEY,
+                            "ha.task-store.type=jdbc",
+                            "spring.autoconfigure.exclude=",
                             "spring.application.name=shop",
                             "ha.zookeeper.embedded.port=" + PORT,
                             "ha.zookeeper.embedded.data-dir=" + directory.resolve("meeting"))
@@ -215,6 +225,44 @@ class LoneNodeTest {
                 assertThat(other.members()).containsExactly(other.self());
                 assertThat(cluster.members()).containsExactly(cluster.self());
                 assertThat(cluster.isMaster()).isTrue();
+            }
+        }
+    }
+
+    @Nested
+    @SpringBootTest(
+            classes = Application.class,
+            webEnvironment = WebEnvironment.NONE,
+            properties = {"ha.task-store.type=jdbc", "spring.datasource.url=jdbc:h2:mem:cached-contexts"})
+    @DirtiesContext
+    class BesideAnotherTestContext {
+
+        /** Has the same database and the same cluster name as the context of the test. */
+        @SpringBootTest(
+                classes = Application.class,
+                properties = {"ha.task-store.type=jdbc", "spring.datasource.url=jdbc:h2:mem:cached-contexts"})
+        static class Other {}
+
+        @Test
+        void eachContextHasItsOwnTasksInTheApplicationsDatabase(@Autowired HaTasks tasks, @Autowired JdbcTemplate jdbc)
+                throws Exception {
+            MergedContextConfiguration configuration =
+                    BootstrapUtils.resolveTestContextBootstrapper(Other.class).buildMergedContextConfiguration();
+            try (var other =
+                    (ConfigurableApplicationContext) new SpringBootContextLoader().loadContext(configuration)) {
+                String waiting = tasks.prepare("shop.refill", "tea")
+                        .startAfter(Duration.ofDays(1))
+                        .submit()
+                        .id();
+                for (int i = 0; i < 10; i++) {
+                    tasks.result(tasks.submit("shop.refill", "rice").id(), Void.class)
+                            .get(60, TimeUnit.SECONDS);
+                }
+
+                assertThat(jdbc.queryForList("SELECT id FROM ha_task", String.class))
+                        .contains(waiting);
+                assertThat(other.getBean(HaTasks.class).find(waiting)).isEmpty();
+                assertThat(other.getBean(Shop.class).refilled()).isEmpty();
             }
         }
     }

@@ -42,7 +42,7 @@ class MixedLinksTest {
 
     @Test
     void aWorkerWithoutAWebServerLeadsOnlyUntilANodeWithLinksJoins() throws Exception {
-        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4");
+        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4").withTasksInH2();
         nodes.start("worker", NO_WEB);
         awaitMasterOfEverything("worker");
         assertThat(desk("worker").storedMaster().join()).isEqualTo("worker");
@@ -78,7 +78,7 @@ class MixedLinksTest {
     @Test
     @Proof
     void linksAreSwitchedOffAndOnAgainInRollingRestarts() throws Exception {
-        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4");
+        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4").withTasksInH2();
         nodes.startAll("n1", "n2");
         for (String links : new String[] {LINKS_OFF, "ha.link.enabled=true"}) {
             for (String id : new String[] {"n1", "n2"}) {
@@ -99,7 +99,8 @@ class MixedLinksTest {
     @Proof
     @ValueSource(strings = {"primary-backup", "master-slave"})
     void anOperatorPromotesANodeWithoutLinks(String topology) throws Exception {
-        nodes = new TestNodes(LinklessApplication.class, "ha.topology=" + topology, "ha.groups.accounts.partitions=4");
+        nodes = new TestNodes(LinklessApplication.class, "ha.topology=" + topology, "ha.groups.accounts.partitions=4")
+                .withTasksInH2();
         nodes.start("n1", "server.port=-1");
         nodes.awaitAgreement();
         nodes.start("n2", LINKS_OFF);
@@ -116,7 +117,7 @@ class MixedLinksTest {
     @Test
     @Proof
     void theStatusOfANodeThatOnlyCallsDoesNotPromiseDurableTasks() throws Exception {
-        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4");
+        nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4").withTasksInH2();
         HaCluster cluster =
                 nodes.start("caller", NO_WEB, "ha.node.accepts-tasks=false").getBean(HaCluster.class);
         await().until(() -> cluster.members().size() == 1);

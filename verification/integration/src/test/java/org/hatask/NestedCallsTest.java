@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -35,6 +34,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -51,6 +51,7 @@ import reactor.core.publisher.Mono;
         properties = {"ha.dispatch.balance=consistent-hash", "ha.failure-detection.slow-after=25s"})
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@TasksInH2
 class NestedCallsTest {
 
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
@@ -71,9 +72,9 @@ class NestedCallsTest {
     static class Application {
 
         @Bean
-        HikariDataSource dataSource() {
+        HikariDataSource dataSource(Environment environment) {
             HikariDataSource pool = new HikariDataSource();
-            pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
+            pool.setJdbcUrl("jdbc:h2:mem:" + environment.getRequiredProperty("spring.datasource.name"));
             return pool;
         }
 

@@ -82,7 +82,7 @@ class RenameTest {
 
     @Test
     void withZooKeeper() throws Exception {
-        try (TestNodes nodes = new TestNodes(Application.class, COMMANDS)) {
+        try (TestNodes nodes = new TestNodes(Application.class, COMMANDS).withTasksInH2()) {
             deploy(nodes);
         }
     }

@@ -79,7 +79,7 @@ class SameEverywhereTest {
 
     @BeforeAll
     static void start() throws Exception {
-        nodes = new TestNodes(Application.class).startAll("n1", "n2");
+        nodes = new TestNodes(Application.class).withTasksInH2().startAll("n1", "n2");
         desks = List.of(
                 nodes.bean(nodes.masterId(), Desk.class),
                 nodes.bean(nodes.workerIds().get(0), Desk.class));

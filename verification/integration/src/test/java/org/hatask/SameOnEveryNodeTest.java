@@ -63,6 +63,7 @@ import org.springframework.transaction.support.TransactionTemplate;
         classes = SameOnEveryNodeTest.Application.class,
         properties = "ha.dispatch.balance=local-first")
 @Timeout(180)
+@TasksInH2
 class SameOnEveryNodeTest {
 
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();

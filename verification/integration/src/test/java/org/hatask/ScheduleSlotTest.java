@@ -16,6 +16,7 @@ import org.springframework.stereotype.Component;
 
 @HaClusterTest(nodes = 1, classes = ScheduleSlotTest.Application.class, properties = "ha.durable.concurrency=1")
 @Timeout(120)
+@TasksInH2
 class ScheduleSlotTest {
 
     private static final CountDownLatch FINISH = new CountDownLatch(1);

@@ -39,7 +39,7 @@ class ShutdownTimeTest {
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
     @EnableScheduling
-    @Import({Desk.class, Callers.class})
+    @Import({Desk.class, Callers.class, FlakyDatabase.class})
     static class Application {
 
         public static void main(String[] arguments) {
@@ -104,6 +104,8 @@ class ShutdownTimeTest {
                     .options("-XX:TieredStopAtLevel=1")
                     .arguments(
                             "--" + TestNodes.KEY,
+                            "--ha.task-store.type=jdbc",
+                            "--spring.datasource.name=shutdown",
                             "--logging.level.org.hatask=INFO",
                             "--ha.zookeeper.connect-string=" + zooKeeper.getConnectString())
                     .logFile(log)

@@ -99,7 +99,7 @@ class SpringSchedulingTest {
     @BeforeAll
     static void start() {
         node = TestNodes.application(Application.class)
-                .properties("ha.enabled=false", TestNodes.ALL_AUTO_CONFIGURATIONS)
+                .properties("ha.enabled=false", "ha.task-store.type=jdbc", "spring.autoconfigure.exclude=")
                 .run();
     }
 

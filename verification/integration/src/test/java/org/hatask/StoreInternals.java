@@ -3,17 +3,22 @@ package org.hatask;
 import static org.awaitility.Awaitility.await;
 
 import java.lang.StackWalker.StackFrame;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.hatask.FlakyDatabase.Operation;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Gives behaviour tests the few facts and actions that neither the public API nor the endpoint offers. */
 final class StoreInternals {
@@ -22,6 +27,14 @@ final class StoreInternals {
     static final String BACKLOG_LOGGER = "org.hatask.internal.durable.BacklogMonitor";
 
     private StoreInternals() {}
+
+    /** Returns a store in a new H2 database, for a test that defines the bean {@code haTaskStore} itself. */
+    static TaskStore newStore() {
+        return new JdbcTaskStore(
+                new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1"),
+                new JdbcStoreSettings(
+                        "test", "ha_task", "test", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
+    }
 
     /** Returns whether the node claims tasks without any override of a limit. */
     static boolean appliesDeclaredLimits(ApplicationContext node) {

@@ -98,13 +98,13 @@ class SubmissionTransactionTest {
     }
 
     enum Setup {
-        POOL("jdbc", true, Manager.values()),
-        POOL_WITHOUT_AUTO_COMMIT("jdbc", false, Manager.values()),
-        TRANSACTION_AWARE_PROXY("jdbc", false, Manager.JDBC, Manager.JPA),
-        ROUTER("jdbc", true, Manager.JDBC, Manager.JPA),
-        ROUTER_BEHIND_LAZY_PROXY("jdbc", false, Manager.JDBC, Manager.JPA),
-        MEMORY("memory", false, Manager.values()),
-        ZOOKEEPER("zookeeper", true, Manager.values());
+        POOL("dataSource", true, Manager.values()),
+        POOL_WITHOUT_AUTO_COMMIT("dataSource", false, Manager.values()),
+        TRANSACTION_AWARE_PROXY("dataSource", false, Manager.JDBC, Manager.JPA),
+        ROUTER("dataSource", true, Manager.JDBC, Manager.JPA),
+        ROUTER_BEHIND_LAZY_PROXY("dataSource", false, Manager.JDBC, Manager.JPA),
+        /** The tasks are in another database, so the store cannot join the transactions. */
+        OTHER_DATABASE("taskDatabase", false, Manager.values());
 
         final String store;
         final boolean autoCommit;
@@ -117,7 +117,7 @@ class SubmissionTransactionTest {
         }
     }
 
-    private static final EnumSet<Setup> QUICK = EnumSet.of(Setup.POOL_WITHOUT_AUTO_COMMIT, Setup.MEMORY);
+    private static final EnumSet<Setup> QUICK = EnumSet.of(Setup.POOL_WITHOUT_AUTO_COMMIT, Setup.OTHER_DATABASE);
 
     private record Row(String name, int stored, Predicate<Scene> applies, Consumer<Scene> action) {
 
@@ -146,7 +146,7 @@ class SubmissionTransactionTest {
             notStored("failing commit", s -> s.failAtCommit(s::submit)),
             notStored("broken connection", s -> s.breakConnection(s::submit)),
             notStored("broken connection, logged", s -> { s.breakConnection(s::submit); s.assertLogged("is unknown"); })
-                    .only(s -> !s.isJdbc() && s.manager != Manager.JPA),
+                    .only(s -> !s.canJoin() && s.manager != Manager.JPA),
             stored("read-only, commit", s -> s.readOnly(status -> s.submit())),
             notStored("read-only, rollback", s -> s.readOnly(status -> { s.submit(); status.setRollbackOnly(); })),
 
@@ -184,10 +184,10 @@ class SubmissionTransactionTest {
                     s -> s.commit(() -> s.on(AFTER_COMMIT, () -> s.rollBack(PROPAGATION_REQUIRES_NEW, s::submit)))),
             stored("AFTER_COMMIT, REQUIRES_NEW is joined",
                     s -> s.commit(() -> s.on(AFTER_COMMIT, () -> s.commit(PROPAGATION_REQUIRES_NEW, s::submitJoined))))
-                    .only(Scene::isJdbc).only(Scene::isObserved),
+                    .only(Scene::canJoin).only(Scene::isObserved),
 
             // Propagation
-            stored("joined", s -> s.commit(s::submitJoined)).only(Scene::isJdbc),
+            stored("joined", s -> s.commit(s::submitJoined)).only(Scene::canJoin),
             notStored("REQUIRED, outer rollback", s -> s.rollBack(() -> s.commit(s::submit))),
             stored("REQUIRES_NEW, outer rollback", s -> s.rollBack(() -> s.commit(PROPAGATION_REQUIRES_NEW, s::submit))),
             notStored("REQUIRES_NEW rolls back", s -> s.commit(() -> s.rollBack(PROPAGATION_REQUIRES_NEW, s::submit))),
@@ -206,27 +206,27 @@ class SubmissionTransactionTest {
             notStored("other data source, rollback", s -> s.other(status -> { s.queryAndSubmit(); status.setRollbackOnly(); })),
             stored("other data source in AFTER_COMMIT", s -> s.commit(() -> s.on(AFTER_COMMIT, () -> s.other(status -> s.submit())))),
             stored("other data source rolls back inside a commit",
-                    s -> s.commit(() -> s.other(status -> { s.submit(); status.setRollbackOnly(); }))).only(Scene::isJdbc),
+                    s -> s.commit(() -> s.other(status -> { s.submit(); status.setRollbackOnly(); }))).only(Scene::canJoin),
 
             // Submissions that cannot be stored
             notStored("too large", s -> s.commit(() -> assertFails(s::submitTooLarge, "too large"))),
             notStored("too large in AFTER_COMMIT", s -> { s.commit(() -> s.on(AFTER_COMMIT, s::submitTooLarge)); s.assertLogged("callback"); }),
             notStored("too large in beforeCompletion", s -> { s.commit(() -> beforeCompletion(s::submitTooLarge)); s.assertLogged("callback"); }),
             notStored("a caught failure prevents the commit",
-                    s -> assertFails(() -> s.commit(() -> { s.submit(); assertFails(s::submitRejected, REJECTED); }), REJECTED)).only(Scene::isJdbc),
+                    s -> assertFails(() -> s.commit(() -> { s.submit(); assertFails(s::submitRejected, REJECTED); }), REJECTED)).only(Scene::canJoin),
             notStored("a swallowed failure prevents the commit",
                     s -> assertFails(() -> s.commit(() -> { s.submit(); beforeCompletion(s::submitRejected); }), REJECTED))
-                    .only(Scene::isJdbc).only(Scene::isObserved),
+                    .only(Scene::canJoin).only(Scene::isObserved),
             stored("after a failure in a NESTED that rolls back", s -> s.commit(() -> {
                 assertFails(() -> s.commit(PROPAGATION_NESTED, s::submitRejected), REJECTED);
                 s.submit();
-            })).only(Scene::isJdbc).only(Scene::hasSavepoints),
+            })).only(Scene::canJoin).only(Scene::hasSavepoints),
             notStored("failure in afterCommit", s -> assertFails(() -> s.commit(() -> afterCommit(s::submitRejected)), REJECTED))
-                    .only(Scene::isJdbc).only(Scene::isObserved),
+                    .only(Scene::canJoin).only(Scene::isObserved),
             stored("one of two fails after the commit", s -> {
                 assertFails(() -> s.other(status -> { s.submitRejected(); s.submit(); }), REJECTED);
                 s.assertLogged("after its transaction committed");
-            }).only(Scene::isJdbc),
+            }).only(Scene::canJoin),
 
             // Routing
             notStored("routed to another database", s -> assertFails(() -> as("database", () -> s.commit(s::submit)), "nodes poll only"))
@@ -283,10 +283,11 @@ class SubmissionTransactionTest {
         admin.execute("CREATE DATABASE submissions_tenant");
         admin.execute("CREATE SCHEMA submissions_tenant");
         TestNodes nodes = new TestNodes(
-                Application.class,
-                "ha.jdbc.initialize-schema=always",
-                "test.url=" + server.url(),
-                "test.user=" + server.user());
+                        Application.class,
+                        "ha.jdbc.initialize-schema=always",
+                        "test.url=" + server.url(),
+                        "test.user=" + server.user())
+                .withTasksInH2();
         return setups.stream()
                 .map(setup -> dynamicContainer(setup.name(), tests(nodes, setup, admin, output)))
                 .onClose(() -> {
@@ -305,9 +306,9 @@ class SubmissionTransactionTest {
         admin.execute("DROP SCHEMA IF EXISTS submissions CASCADE");
         admin.execute("CREATE SCHEMA submissions");
         admin.execute("CREATE TABLE submissions.orders (id INTEGER UNIQUE DEFERRABLE INITIALLY DEFERRED)");
-        ApplicationContext node = nodes.start("n1", "test.setup=" + setup, "ha.task-store.type=" + setup.store);
+        ApplicationContext node = nodes.start("n1", "test.setup=" + setup, "ha.task-store.data-source=" + setup.store);
         nodes.awaitAgreement();
-        if (setup.store.equals("jdbc")) {
+        if (setup.store.equals("dataSource")) {
             admin.execute("ALTER TABLE submissions.ha_task ADD CONSTRAINT rejected CHECK (arguments NOT LIKE '%"
                     + REJECTED + "%')");
             admin.execute("CREATE TABLE IF NOT EXISTS submissions_tenant.ha_task (LIKE submissions.ha_task)");
@@ -396,7 +397,7 @@ class SubmissionTransactionTest {
                 CompletableFuture<Object> end = futures.get(i).handle((value, error) -> error == null ? value : error);
                 if (i < row.stored()) {
                     assertThat(end).as(name).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("text");
-                } else if (isJdbc() && !end.isDone() && setup != Setup.POOL) {
+                } else if (canJoin() && !end.isDone() && setup != Setup.POOL) {
                     // After an unknown outcome the node polls for the task for some seconds. One setup waits for that.
                     assertThat(name).containsAnyOf("failing commit", "broken connection");
                 } else {
@@ -409,8 +410,8 @@ class SubmissionTransactionTest {
             assertThat(output.toString().substring(logStart)).containsPattern("ERROR.* task echo \\S+-d\\w+.*" + text);
         }
 
-        boolean isJdbc() {
-            return setup.store.equals("jdbc");
+        boolean canJoin() {
+            return setup.store.equals("dataSource");
         }
 
         boolean isRouted() {

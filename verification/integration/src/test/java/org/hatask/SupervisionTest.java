@@ -41,7 +41,8 @@ class SupervisionTest {
 
     @Test
     void masterWhoseEngineHasFailedReportsItAndLeavesTheCluster() throws Exception {
-        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1").startAll("n2")) {
+        try (TestNodes nodes =
+                new TestNodes(Application.class).withTasksInH2().startAll("n1").startAll("n2")) {
             nodes.bean("n1", Store.class).loop().execute(() -> {
                 throw new OutOfMemoryError("injected");
             });

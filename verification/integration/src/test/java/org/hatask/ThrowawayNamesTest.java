@@ -39,6 +39,7 @@ import org.springframework.util.ReflectionUtils;
         nodes = 1,
         properties = "ha.groups.accounts.partitions=" + ThrowawayNamesTest.PARTITIONS)
 @Timeout(1800)
+@TasksInH2
 class ThrowawayNamesTest {
 
     static final int PARTITIONS = 4;

@@ -15,6 +15,7 @@ import org.springframework.stereotype.Component;
         classes = {EngineAlone.Application.class, VirtualThreadsTest.Desk.class},
         properties = {"spring.threads.virtual.enabled=true", "ha.dispatch.balance=round-robin"})
 @Timeout(120)
+@TasksInH2
 class VirtualThreadsTest {
 
     private static final InheritableThreadLocal<String> USER = new InheritableThreadLocal<>();

@@ -18,6 +18,7 @@ import org.springframework.stereotype.Component;
         classes = {EngineAlone.Application.class, WaitingParentsTest.Desk.class},
         properties = {"ha.durable.concurrency=2", "ha.durable.poll-interval=50ms"})
 @Timeout(120)
+@TasksInH2
 class WaitingParentsTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

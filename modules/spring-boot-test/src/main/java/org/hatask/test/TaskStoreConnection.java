@@ -34,13 +34,14 @@ final class TaskStoreConnection implements BeanPostProcessor {
         this.clock = clock;
     }
 
-    /** Wraps a task store that the application has configured. */
+    /** Wraps the task store of the node. */
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
             clock.attach(store);
+            return wrap(store);
         }
-        return bean instanceof TaskStore store ? wrap(store) : bean;
+        return bean;
     }
 
     /** Returns a proxy of the store that simulates the faults of this node. */

@@ -18,6 +18,7 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Role;
 import org.hatask.TaskState;
+import org.hatask.TasksInH2;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -43,6 +44,7 @@ import org.springframework.web.client.HttpClientErrorException;
 /** Tests which parts of users and exceptions reach the task store. All secrets contain the word {@code hush}. */
 @HaClusterTest(nodes = 2, classes = StoredSecretsTest.Application.class)
 @Timeout(120)
+@TasksInH2
 class StoredSecretsTest {
 
     record Staff(String login, String tenantHash, String totpSeed, String encryptionKey)

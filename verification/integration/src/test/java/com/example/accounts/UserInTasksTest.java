@@ -34,6 +34,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
+import org.hatask.TasksInH2;
 import org.hatask.Timing;
 import org.hatask.spi.TaskUserResolver;
 import org.hatask.support.EachGeneration;
@@ -76,6 +77,7 @@ import reactor.core.publisher.Mono;
 @EachGeneration
 @HaClusterTest(nodes = 2, classes = UserInTasksTest.Application.class)
 @Timeout(120)
+@TasksInH2
 class UserInTasksTest {
 
     record Member(String login) implements AuthenticatedPrincipal {

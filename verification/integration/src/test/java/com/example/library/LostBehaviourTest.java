@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.Delivery;
 import org.hatask.EngineAlone;
 import org.hatask.HaTask;
+import org.hatask.TasksInH2;
 import org.hatask.support.EachGeneration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -52,6 +53,7 @@ import reactor.core.publisher.Mono;
 @HaClusterTest(nodes = 0, classes = LostBehaviourTest.Application.class)
 @ExtendWith(OutputCaptureExtension.class)
 @EachGeneration
+@TasksInH2
 class LostBehaviourTest {
 
     static final ThreadLocal<Reader> READER = new ThreadLocal<>();

@@ -31,6 +31,7 @@ import org.hatask.HaTask;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskRejectedException;
+import org.hatask.TasksInH2;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,6 +49,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
         nodes = 0,
         classes = {EngineAlone.Application.class, MyBatisTasksTest.Books.class})
 @ExtendWith(OutputCaptureExtension.class)
+@TasksInH2
 class MyBatisTasksTest {
 
     private static final DataSource DATABASE = new DriverManagerDataSource("jdbc:h2:mem:mybatis;DB_CLOSE_DELAY=-1");

@@ -19,6 +19,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
+import org.hatask.TasksInH2;
 import org.hatask.test.HaTestCluster.Run;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 @HaClusterTest(classes = HaClusterTestTest.Application.class)
 @Timeout(120)
+@TasksInH2
 class HaClusterTestTest {
 
     private static final Duration SOON = ofSeconds(30);

@@ -80,21 +80,20 @@ class DatabaseCoordinationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', JdbcTaskStore", "jdbc, JdbcTaskStore", "memory, MemoryTaskStore"})
-    void durableTasksAreKeptThereUnlessAnotherStoreIsNamed(String type, String store) {
+    @CsvSource({"'', 1", "jdbc, 1", "none, 0"})
+    void durableTasksAreKeptThereUnlessTheTypeIsNone(String type, int stores) {
         WebApplicationContextRunner application =
                 type.isEmpty() ? withDatabase : withDatabase.withPropertyValues("ha.task-store.type=" + type);
         application.withPropertyValues(TestNodes.KEY).run(context -> {
             assertThat(context).hasNotFailed();
-            assertThat(context.getBean(TaskStore.class).getClass().getSimpleName())
-                    .isEqualTo(store);
+            assertThat(context.getBeansOfType(TaskStore.class)).hasSize(stores);
         });
     }
 
     @Test
     void withoutSpringJdbcStartupFailsAndNamesTheStarter() {
         bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
-                .withPropertyValues(TestNodes.KEY, "ha.task-store.type=memory")
+                .withPropertyValues(TestNodes.KEY, "ha.task-store.type=none")
                 .run(context -> assertThat(cure(context.getStartupFailure()))
                         .contains("spring-boot-starter-jdbc", "ha.coordination.type"));
     }

@@ -50,8 +50,7 @@ public class HaMetricsAutoConfigurationTest {
                     "ha.zookeeper.connect-string=127.0.0.1:1",
                     "ha.zookeeper.connection-timeout=10ms",
                     "ha.election.wait=100ms",
-                    "ha.cluster=test",
-                    "ha.task-store.type=memory");
+                    "ha.cluster=test");
 
     private final WebApplicationContextRunner runner = ENGINE.withConfiguration(Boot.METRICS);
 
@@ -244,17 +243,20 @@ public class HaMetricsAutoConfigurationTest {
                         .find("ha.durable.tasks")
                         .gauges())
                 .isEmpty());
-        runner.withUserConfiguration(WithRegistry.class, WithReports.class).run(context -> {
-            MeterRegistry registry = context.getBean(MeterRegistry.class);
-            await().untilAsserted(() -> assertThat(registry.get("ha.durable.tasks")
-                            .tag("state", "pending")
-                            .gauge()
-                            .value())
-                    .isZero());
-            Counter reassigned = registry.get("ha.durable.reassigned").counter();
-            context.publishEvent(new TaskReassignedEvent("reports.report", "t1", "n2", TaskState.PENDING));
-            assertThat(reassigned.count()).isOne();
-        });
+        runner.withUserConfiguration(WithRegistry.class, WithReports.class)
+                .withConfiguration(Boot.DATABASE)
+                .withPropertyValues("ha.task-store.type=jdbc")
+                .run(context -> {
+                    MeterRegistry registry = context.getBean(MeterRegistry.class);
+                    await().untilAsserted(() -> assertThat(registry.get("ha.durable.tasks")
+                                    .tag("state", "pending")
+                                    .gauge()
+                                    .value())
+                            .isZero());
+                    Counter reassigned = registry.get("ha.durable.reassigned").counter();
+                    context.publishEvent(new TaskReassignedEvent("reports.report", "t1", "n2", TaskState.PENDING));
+                    assertThat(reassigned.count()).isOne();
+                });
     }
 
     @Test

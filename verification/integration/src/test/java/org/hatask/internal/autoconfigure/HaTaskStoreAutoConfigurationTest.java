@@ -10,7 +10,6 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.hatask.Boot;
 import org.hatask.TestNodes;
-import org.hatask.internal.durable.MemoryTaskStore;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -74,6 +73,20 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
+    void aStandaloneNodeKeepsItsTasksApartFromTheClusterAndAcrossRestarts() {
+        ApplicationContextRunner member =
+                withDatabase.withPropertyValues("spring.datasource.url=jdbc:h2:mem:standalone;DB_CLOSE_DELAY=-1");
+        ApplicationContextRunner standalone = member.withPropertyValues("ha.enabled=false");
+
+        standalone.run(context -> context.getBean(TaskStore.class).pause("mail"));
+
+        member.run(
+                context -> assertThat(context.getBean(TaskStore.class).paused()).isEmpty());
+        standalone.run(
+                context -> assertThat(context.getBean(TaskStore.class).paused()).containsExactly("mail"));
+    }
+
+    @Test
     void byDefaultThereIsNoStoreAndTheDatabaseIsUntouched() {
         bare.withBean("ledger", DataSource.class, () -> new AbstractDataSource() {
                     @Override
@@ -96,12 +109,6 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
-    void tasksCanBeKeptInMemory() {
-        bare.withPropertyValues("ha.task-store.type=memory")
-                .run(context -> assertThat(context).hasSingleBean(MemoryTaskStore.class));
-    }
-
-    @Test
     void tasksCanBeKeptInTheApplicationsDatabase() {
         withDatabase.run(context -> {
             TaskStore store = context.getBean(TaskStore.class);
@@ -115,10 +122,9 @@ class HaTaskStoreAutoConfigurationTest {
         withDatabase.withPropertyValues("ha.task-store.encrypt=true").run(context -> assertThat(context)
                 .getFailure()
                 .hasStackTraceContaining("survives restarts. Set ha.security.key"));
-        bare.withPropertyValues("ha.task-store.encrypt=true", "ha.task-store.type=memory", TestNodes.KEY)
-                .run(context -> assertThat(context)
-                        .getFailure()
-                        .hasStackTraceContaining("left out with ha.task-store.type=memory"));
+        bare.withPropertyValues("ha.task-store.encrypt=true", TestNodes.KEY).run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("left out with ha.task-store.type=none"));
     }
 
     @Test
@@ -127,13 +133,6 @@ class HaTaskStoreAutoConfigurationTest {
                         new JdbcTemplate(context.getBean(DataSource.class))
                                 .queryForObject("SELECT COUNT(*) FROM job_history", Long.class))
                 .isZero());
-    }
-
-    @Test
-    void aStoreOfTheApplicationsOwnComesFirst() {
-        TaskStore own = new MemoryTaskStore(java.time.Clock.systemUTC(), 1000);
-        withDatabase.withBean(TaskStore.class, () -> own).run(context -> assertThat(context.getBean(TaskStore.class))
-                .isSameAs(own));
     }
 
     @Test
@@ -204,10 +203,9 @@ class HaTaskStoreAutoConfigurationTest {
     @ParameterizedTest
     @ValueSource(strings = {"table=x; DROP TABLE y", "max-payload=1B", "max-payload=1GB", "statement-timeout=1ms"})
     void invalidSettingsFailStartup(String setting) {
-        bare.withPropertyValues("ha.task-store.type=memory", "ha.task-store." + setting)
-                .run(context -> assertThat(context.getStartupFailure())
-                        .rootCause()
-                        .hasMessageContaining("ha.task-store." + setting.split("=")[0]));
+        bare.withPropertyValues("ha.task-store." + setting).run(context -> assertThat(context.getStartupFailure())
+                .rootCause()
+                .hasMessageContaining("ha.task-store." + setting.split("=")[0]));
     }
 
     private static List<Map<String, Object>> tablesIn(DataSource dataSource) {

@@ -290,6 +290,7 @@ class ConsoleTest {
                         "ha.durable.poll-interval=50ms",
                         "spring.application.version=7.4.1",
                         "management.endpoint.ha.access=unrestricted")
+                .withTasksInH2()
                 .startAll("n1", "n2");
         Stack.REACTIVE.start(Reactive.class, "n3");
         nodes.awaitAgreement();
@@ -490,7 +491,7 @@ class ConsoleTest {
     }
 
     private static HaTasks startShop(String... properties) {
-        Stream<String> own = Stream.of("ha.cluster=shop", "ha.task-store.type=memory");
+        Stream<String> own = Stream.of("ha.cluster=shop");
         return nodes.start(
                         Shop.class,
                         "shop",
@@ -838,9 +839,8 @@ class ConsoleTest {
 
     @Test
     void aLimitIsChangedAndRestoredAndAHaltedKeyIsReleased() throws Exception {
-        // The ZooKeeper store of the other nodes has no limits.
-        HaTasks durable = nodes.start(Limited.class, "limited", "ha.cluster=limited", "ha.task-store.type=memory")
-                .getBean(HaTasks.class);
+        HaTasks durable =
+                nodes.start(Limited.class, "limited", "ha.cluster=limited").getBean(HaTasks.class);
         try {
             String failed = durable.submit("ledger.apply", "<b>acc</b>", -1).id();
             String next = durable.submit("ledger.apply", "<b>acc</b>", 1).id();
@@ -868,8 +868,8 @@ class ConsoleTest {
 
     @Test
     void aBatchShowsItsProgressAndIsRetriedAndCancelledWithTheKeyboard() throws Exception {
-        HaTasks durable = nodes.start(Batched.class, "batches", "ha.cluster=batches", "ha.task-store.type=memory")
-                .getBean(HaTasks.class);
+        HaTasks durable =
+                nodes.start(Batched.class, "batches", "ha.cluster=batches").getBean(HaTasks.class);
         try {
             String empty = durable.batch("books.close", () -> {});
             durable.submit("books.settle");
@@ -908,13 +908,7 @@ class ConsoleTest {
 
     @Test
     void aScheduledRunShowsTheOutcomeOfItsBatchAndBothAreFoundByTheirIds() throws Exception {
-        nodes.start(
-                Batched.class,
-                "batches",
-                "ha.cluster=nightly",
-                "ha.task-store.type=jdbc",
-                "spring.autoconfigure.exclude=",
-                "spring.datasource.url=jdbc:h2:mem:nightly");
+        nodes.start(Batched.class, "batches", "ha.cluster=nightly");
         try {
             TaskManager manager = nodes.bean("batches", TaskManager.class);
             String record = await().until(() -> manager.schedules().record("books.nightly", ""), Optional::isPresent)

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import org.hatask.Boot;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
@@ -33,6 +32,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
+import org.hatask.TasksInH2;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.internal.durable.TaskManager;
@@ -53,7 +53,6 @@ import org.springframework.context.annotation.Configuration;
         nodes = 0,
         classes = TracingTest.Application.class,
         properties = {
-            Boot.NO_DATABASE,
             TestNodes.LONG_CONNECT_TIMEOUT,
             "spring.test.observability.auto-configure=true",
             "management.tracing.enabled=true",
@@ -62,6 +61,7 @@ import org.springframework.context.annotation.Configuration;
             "management.tracing.baggage.correlation.fields=customer"
         })
 @Timeout(120)
+@TasksInH2
 class TracingTest {
 
     static class Desk {
