@@ -14,6 +14,7 @@ public enum Delivery {
     /**
      * The call is written to the task store, and returns without waiting for the execution. A node then claims and executes the task,
      * even if the calling node has died. The method must return {@code void} or a {@link java.util.concurrent.CompletableFuture}, or be a Kotlin {@code suspend} function.
+     * The application does not start without a task store ({@code ha.task-store.type=jdbc}).
      */
     DURABLE
 }

@@ -277,7 +277,7 @@ public @interface HaTask {
      *
      * <p>The handler does not run for a cancelled task or a corrupt record, and cannot have a {@link TaskKey}. It gets the propagated
      * context of the failed task's caller. The default handler ignores its own failures and those of the durable tasks that it submits, so
-     * that alerts cannot form a loop. Handlers need the {@code jdbc} or {@code memory} task store.
+     * that alerts cannot form a loop. Handlers need a task store.
      *
      * <p>The handler is the one that the node which stores the failure declares, or else the one that the submitting node declared. A new
      * handler therefore also covers waiting tasks. If a schedule is not stored, the firing node submits the handler after the failed run,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>All methods are thread-safe. Except for {@link #prepare}, they access the task store, may block, and throw
- * {@link TaskStoreException} if the store does not respond.
+ * {@link TaskStoreException} if the store does not respond. With {@code ha.task-store.type=none}, they throw {@link HaException}.
  */
 public interface HaTasks {
 
@@ -49,9 +49,6 @@ public interface HaTasks {
     /**
      * Submits several tasks in one operation, which is much faster than separate submissions. Either all tasks are stored or none.
      *
-     * <p>The {@code zookeeper} store is an exception: it writes batches of 50 tasks. If the connection is lost, some batches may have
-     * been stored, and the exception's message states this.
-     *
      * @param submissions results of {@link #prepare}, for any tasks; may be empty. If several have the same task name and idempotency
      *     key, only the first is stored
      * @return the stored task for each submission, in the same order
@@ -62,7 +59,6 @@ public interface HaTasks {
     /**
      * Submits a batch. The durable tasks that {@code submissions} submits on the current thread are the children. They start after
      * {@code submissions} has returned and, in an open transaction, only if that commits. If {@code submissions} throws, no child starts.
-     * Needs the {@code jdbc} or {@code memory} task store.
      *
      * <p>To use several threads, let them call {@link #prepare}, and pass the results to {@link #submitAll} on the current thread. A
      * submission in a parallel stream throws {@link IllegalStateException}. Each call creates a new batch, so a task that may run again

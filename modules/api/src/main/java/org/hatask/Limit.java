@@ -7,8 +7,7 @@ import java.lang.annotation.Target;
 
 /**
  * Limits the starts of a durable or scheduled task in the whole cluster. A task that waits for a limit stays stored, and uses no
- * thread, attempt or timeout. Limits need the {@code jdbc} or {@code memory} task store. Invalid attributes make the application fail at
- * startup.
+ * thread, attempt or timeout. Limits need a task store. Invalid attributes make the application fail at startup.
  *
  * <pre>
  * &#64;HaTask(delivery = Delivery.DURABLE, limit = &#64;Limit(name = "erp", concurrency = 5))

@@ -13,8 +13,7 @@ public interface TaskSubmission {
      * the existing task, even if its arguments or options differ.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
-     * for {@code ha.durable.retention}; the {@code zookeeper} store deletes it earlier if very many tasks have finished. To repeat the
-     * work, use another key or let an operator retry the task.
+     * for {@code ha.durable.retention}. To repeat the work, use another key or let an operator retry the task.
      *
      * <p>A child of a {@linkplain HaTasks#batch batch} cannot have a key, and {@link #submit()} rejects it.
      *
@@ -41,7 +40,7 @@ public interface TaskSubmission {
     TaskSubmission timeToLive(Duration time);
 
     /**
-     * Sets the priority of this task, in place of {@link HaTask#priority()}. Needs the {@code jdbc} or {@code memory} task store.
+     * Sets the priority of this task, in place of {@link HaTask#priority()}.
      *
      * @param priority -1000 to 1000; higher starts first
      * @return this submission
@@ -50,7 +49,7 @@ public interface TaskSubmission {
 
     /**
      * Replaces the waiting task that has the same {@linkplain #idempotencyKey idempotency key}, instead of returning that task unchanged.
-     * Together with {@link #startAfter}, this debounces a series of updates. Needs the {@code jdbc} or {@code memory} task store.
+     * Together with {@link #startAfter}, this debounces a series of updates.
      *
      * <ul>
      *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
@@ -68,7 +67,7 @@ public interface TaskSubmission {
      * Stores the task. Without an open transaction, the task is stored when this method returns. This also applies in the callbacks
      * after a commit or rollback.
      *
-     * <p>In an open transaction, the task is stored only if the transaction commits. The {@code jdbc} store joins the transaction if
+     * <p>In an open transaction, the task is stored only if the transaction commits. The task store joins the transaction if
      * it can. Otherwise the task is stored right after the commit, and the commit throws if that fails.
      *
      * <p>A task that is stored after the commit is lost if the process dies in between, and is discarded if the outcome of the commit is

@@ -293,7 +293,7 @@ final class StatusEvaluator {
                                 null,
                                 "The task store does not respond: " + outage.problem(),
                                 outage.since(),
-                                "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost"));
+                                "Check the database that stores the tasks. Durable tasks wait and are not lost"));
         CleanupBlocker blocker = durable.cleanupBlocker();
         if (blocker != null && blocker.age().compareTo(OLD_TRANSACTION) >= 0) {
             warn(

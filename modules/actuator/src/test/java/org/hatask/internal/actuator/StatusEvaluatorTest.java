@@ -316,7 +316,7 @@ class StatusEvaluatorTest {
                 status,
                 TaskCategory.DURABLE,
                 "The task store does not respond: connection refused",
-                "Check the database or ZooKeeper that stores the tasks. Durable tasks wait and are not lost");
+                "Check the database that stores the tasks. Durable tasks wait and are not lost");
         assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, true);
     }
 

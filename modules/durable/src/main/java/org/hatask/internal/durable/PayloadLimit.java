@@ -6,7 +6,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the size of a task in stores that have no small limit of their own.
+ * Limits the size of a stored task.
  *
  * @param characters the maximum length of the arguments, of the result and of the checkpoint, each on its own
  */

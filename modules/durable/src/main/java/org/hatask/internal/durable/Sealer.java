@@ -18,7 +18,7 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Encrypts and authenticates stored values with the keys of the cluster. Thread-safe.
  *
- * <p>The task stores use this class so that a person with access to the store can neither read nor forge the encrypted values.
+ * <p>The task store uses this class so that a person with access to the store can neither read nor forge the encrypted values.
  *
  * <p>A sealed value consists of a random nonce of 12 bytes, the AES-256-GCM ciphertext and a tag of 16 bytes. The AES key is derived
  * with HMAC-SHA256 from the cluster's key, the scope and the storage location of the value. A value that is copied to another location

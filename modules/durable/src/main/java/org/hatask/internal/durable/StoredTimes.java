@@ -3,7 +3,7 @@ package org.hatask.internal.durable;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Restricts instants to the range and precision that every store supports. */
+/** Restricts instants to the range and precision that every database supports. */
 final class StoredTimes {
 
     private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T23:59:59.999Z");

@@ -23,7 +23,6 @@ public final class FlakyStore {
     }
 
     private final TaskStore target;
-    private volatile boolean notifiesListeners = true;
     private volatile boolean startsOnClaim = true;
     private volatile @Nullable String lockedId;
     private volatile NetworkState networkState = NetworkState.CONNECTED;
@@ -31,12 +30,6 @@ public final class FlakyStore {
 
     public FlakyStore(TaskStore target) {
         this.target = target;
-    }
-
-    /** Disables change notifications, like a JDBC store. */
-    public FlakyStore withoutNotifications() {
-        notifiesListeners = false;
-        return this;
     }
 
     /** Makes every claim return LEASED tasks, so that the worker must store the start separately. */
@@ -83,11 +76,7 @@ public final class FlakyStore {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
                     NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
-                    boolean local =
-                            method.getName().equals("addListener") || method.getDeclaringClass() == Object.class;
-                    if (method.getName().equals("addListener") && !notifiesListeners) {
-                        return null;
-                    }
+                    boolean local = method.getDeclaringClass() == Object.class;
                     if (isLocked(method.getName(), arguments)) {
                         throw new StoreUnavailableException("locked", null);
                     }

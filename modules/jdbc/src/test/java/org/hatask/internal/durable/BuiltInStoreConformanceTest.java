@@ -32,7 +32,7 @@ import org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Adds the transitions of the engine to the published conformance tests, and provides fixtures for the tests of our own stores. */
+/** Adds the transitions of the engine to the conformance tests, and provides fixtures for other tests. */
 public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTest {
 
     public static final Duration LEASE = Duration.ofSeconds(60);

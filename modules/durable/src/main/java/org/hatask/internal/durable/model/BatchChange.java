@@ -6,8 +6,8 @@ import java.util.Set;
 
 /**
  * Lists the writes that {@link TaskStore#changeBatch} makes atomically. A <em>chunk</em> is a numbered text that belongs to a batch. It
- * holds children that are not tasks yet, including their arguments, so a store that {@linkplain TaskStore#encrypts encrypts} must
- * encrypt it. A chunk is usually shorter than 300,000 characters, but may also hold a task of the largest size.
+ * holds children that are not tasks yet, including their arguments, so encryption also covers chunks.
+ * A chunk is usually shorter than 300,000 characters, but may also hold a task of the largest size.
  *
  * @param batch the new record, with the version of the stored record; version 0 inserts the batch
  * @param chunks the chunks to insert or overwrite, by their number, which is not negative

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdAt the time of the first write. Never changes
  * @param checkAt when a node must next check the batch
  * @param details an opaque text of any Unicode characters, usually a few kilobytes, with no upper limit. The text contains the
- *     caller's context and names a task to run, so a store that {@linkplain TaskStore#encrypts encrypts} must encrypt it
+ *     caller's context and names a task to run, so encryption also covers this text
  */
 public record BatchRecord(
         String id,

@@ -87,22 +87,11 @@ public record ClaimRequest(
                 .thenComparing(dueAt);
     }
 
-    /** Returns whether the worker may claim the task, which must be due. */
-    public boolean matches(TaskRecord task, Instant now) {
-        Claimable wanted = tasks.get(task.task());
-        boolean ranHere = holder.nodeId().equals(task.lastNode());
-        return wanted != null
-                && task.signature().equals(wanted.signature())
-                && !(ranHere
-                        && !wanted.others().isEmpty()
-                        && task.dueAt().plus(leaveToOthers).isAfter(now));
-    }
-
     /**
      * Returns the task as claimed by the worker, with the same version. The state is RUNNING if {@link #startsWithClaim} is true, and
      * otherwise LEASED.
      *
-     * @param task a task that the request {@link #matches}
+     * @param task a task that is due, and whose name and signature are in this request
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
     public TaskRecord claim(TaskRecord task, Instant now) {

@@ -13,7 +13,7 @@ final class StoredValues {
 
     private StoredValues() {}
 
-    /** Truncates a time to milliseconds, and rejects a time that not every store can hold. */
+    /** Truncates a time to milliseconds, and rejects a time that not every database can hold. */
     static Instant time(Instant time) {
         if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST_TIME)) {
             throw new IllegalArgumentException("its time " + time + " is not between 1970 and 9999");

@@ -109,7 +109,7 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
-     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request {@linkplain ClaimRequest#matches matches} it. The store
+     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request lists its name and signature. The store
      * replaces each task atomically with {@link ClaimRequest#claim}, or with {@link TaskRecord#leasedTo} if it cannot record the start
      * in the same write.
      *

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.model;
 
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,14 +22,6 @@ public record WaitingTasks(String task, String signature, long count, long due) 
     public WaitingTasks {
         task = StoredValues.oneLine(task);
         signature = StoredValues.oneLine(signature);
-    }
-
-    /** Counts the waiting tasks in the stream, for a store that has them in memory. */
-    public static List<WaitingTasks> count(Stream<TaskRecord> tasks, Instant now) {
-        // A task waits if it is open and no worker has claimed it ("held").
-        return sum(tasks.filter(task -> task.state().isOpen() && !task.state().isHeld())
-                .map(task -> new WaitingTasks(
-                        task.task(), task.signature(), 1, task.dueAt().isAfter(now) ? 0 : 1)));
     }
 
     /** Adds up the parts that have the same name and signature. */

@@ -48,7 +48,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Checks that an encrypting store meets the guarantees of every store, and resists an attacker who reads or writes its
+ * Checks that an encrypting store meets the guarantees of a plain store, and resists an attacker who reads or writes its
  * tables.
  */
 @ExtendWith(OutputCaptureExtension.class)

@@ -67,7 +67,7 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Tests the guarantees of the JDBC task store in addition to those of every task store. */
+/** Tests the guarantees that concern tables, connections and transactions. */
 @ExtendWith(OutputCaptureExtension.class)
 abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 

@@ -63,21 +63,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Checks that a {@link TaskStore} keeps its contract. Extend this JUnit class for a custom store:
- *
- * <pre>{@code
- * class FileTaskStoreTest extends TaskStoreConformanceTest {
- *     @TempDir Path directory;
- *
- *     protected TaskStore newStore() { return new FileTaskStore(directory); }
- *     protected TaskStore sameStore() { return new FileTaskStore(directory); }
- * }
- * }</pre>
- *
- * <p>The store must accept a payload of 5,000 characters and reject one of 2,000,000. Its clock must advance in real time. Several
- * threads use the store at once.
- */
+/** Checks that the {@link TaskStore} keeps its contract. A subclass for each database runs these tests. */
 @NullMarked
 @Timeout(120)
 public abstract class TaskStoreConformanceTest {
@@ -96,8 +82,8 @@ public abstract class TaskStoreConformanceTest {
     protected abstract TaskStore newStore();
 
     /**
-     * Opens the data of the latest {@link #newStore} again, as another node would. A store that cannot be shared returns that same
-     * instance. This method may be called on several threads at once, and the tests close the result.
+     * Opens the data of the latest {@link #newStore} again, as another node would.
+     * This method may be called on several threads at once, and the tests close the result.
      */
     protected abstract TaskStore sameStore();
 
