@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the id of the batch
  * @param state the state at the time of the snapshot
  * @param parent the name of the task that has submitted the children; null for {@link HaTasks#batch}
- * @param parentId the id of the parent's stored task or schedule; null if the parent is not stored
+ * @param parentId the id of the parent's stored task; null if the parent is not stored
  * @param outerBatch the id of the batch in which the parent is a child or the {@code then} task, or null
  * @param then the name of the task that runs after the children
  * @param thenId the id of the latest {@code then} task; null until that task is submitted

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param message a description of the failure in one line
  * @param exception the exception of the method. Null unless the reason is {@link Reason#THREW}, and under the conditions given for the
  *     arguments. The fields that a library's exception class declares are not stored, and are null or zero
- * @param attempts the number of attempts that the task or the run has started. Always 1 for a run whose schedule is not stored
- * @param node the id of the node of the last attempt; null if there was none, or if a run whose schedule is not stored does not report it
+ * @param attempts the number of attempts that the task or the run has started
+ * @param node the id of the node of the last attempt; null if there was none
  * @param scheduledTime the planned time of a scheduled run; null for any other task
  * @param failedAt the time of the failure, by the clock of the task store
  */

@@ -16,9 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param state {@link TaskState#PENDING} between two runs, and otherwise the state of the current run
  * @param next the planned time of the current run, or of the next run if there is no current one
  * @param dueAt the earliest start of that run; differs from {@code next} if an operator has triggered the run, or during a retry
- * @param last the latest attempt, which may still be running; null before the first
- * @param recentRuns the latest finished runs, newest first. A schedule keeps 19 to 20 attempts, so retries shorten this list, and its
- *     oldest run may lack attempts. Skipped runs are only counted in {@code totals}
+ * @param last the latest attempt of the current run, or else the last finished run as a whole; null before the first
+ * @param recentRuns the latest 20 finished runs, newest first. Skipped runs are only counted in {@code totals}
  * @param failedAt when a run failed, until a later run succeeds or an operator dismisses the failure; null otherwise
  * @param totals the counters since the schedule was created
  * @param paused whether an operator has paused this schedule or its task

@@ -280,8 +280,7 @@ public @interface HaTask {
      * that alerts cannot form a loop. Handlers need a task store.
      *
      * <p>The handler is the one that the node which stores the failure declares, or else the one that the submitting node declared. A new
-     * handler therefore also covers waiting tasks. If a schedule is not stored, the firing node submits the handler after the failed run,
-     * and the handler is lost if that node dies first.
+     * handler therefore also covers waiting tasks.
      *
      * <pre>
      * &#64;HaTask(delivery = Delivery.DURABLE, onFailure = "alerts.failed")

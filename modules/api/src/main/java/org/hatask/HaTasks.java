@@ -94,7 +94,7 @@ public interface HaTasks {
     Optional<DurableTask> find(String task, String idempotencyKey);
 
     /**
-     * Returns the first page of tasks, newest submission first. Schedules are not listed; see {@link HaSchedules#list}.
+     * Returns the first page of tasks, newest submission first. Each run of a schedule is a task too.
      *
      * @param task the task name to select, or null for all names
      * @param states the states to select, or an empty set for all states
@@ -136,8 +136,7 @@ public interface HaTasks {
      * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.
      *
      * @return false if the task does not exist, has succeeded, was cancelled before, or its failure was dismissed
-     * @throws IllegalStateException if the task is a child that its {@linkplain #batch batch} has not released yet, or if the id
-     *     belongs to a schedule
+     * @throws IllegalStateException if the task is a child that its {@linkplain #batch batch} has not released yet
      */
     boolean cancel(String taskId);
 }

@@ -28,7 +28,7 @@ public enum NodeLoss {
      * most once.
      *
      * <p>A node that cannot renew its lease lets such a durable task continue, unless the task has a {@linkplain Limit#concurrency()
-     * concurrency limit}. A scheduled run continues until the next planned time. The task may therefore be reported as failed while its
+     * concurrency limit} or is a scheduled run. The task may therefore be reported as failed while its
      * method still runs.
      */
     FAIL

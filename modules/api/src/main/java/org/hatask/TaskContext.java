@@ -127,7 +127,7 @@ public interface TaskContext {
         return false;
     }
 
-    /** Returns whether this attempt belongs to a stored task: a durable task or the run of a schedule. */
+    /** Returns whether this attempt belongs to a durable task or to the run of a schedule. Without a task store, a run cannot save a checkpoint. */
     default boolean isDurable() {
         return false;
     }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cron an expression with six fields as in {@code @Scheduled} (second, minute, hour, day of month, month, day of week), or null
  * @param zone the time zone of the cron expression; null for the zone in which the cluster first stored the schedule
- * @param rate the interval between two planned times, at least one second, or null
- * @param delay the interval between the end of a run and the next planned time, at least one second, or null
+ * @param rate the interval between two planned times, at least one millisecond, or null
+ * @param delay the interval between the end of a run and the next planned time, at least one millisecond, or null
  */
 public record Timing(
         @Nullable String cron,
@@ -22,8 +22,8 @@ public record Timing(
         @Nullable Duration rate,
         @Nullable Duration delay) {
 
-    /** The minimum rate and delay, one second. The limit exists because every run is written to the task store. */
-    public static final Duration SHORTEST = Duration.ofSeconds(1);
+    /** The minimum rate and delay, one millisecond, which is the precision of stored times. */
+    public static final Duration SHORTEST = Duration.ofMillis(1);
 
     /**
      * Validates the components.
@@ -41,7 +41,7 @@ public record Timing(
         Duration pause = rate != null ? rate : delay;
         if (pause != null && pause.compareTo(SHORTEST) < 0) {
             throw new IllegalArgumentException(
-                    "The rate or delay of a schedule must be at least 1s, but is " + pause.toMillis() + "ms.");
+                    "The rate or delay of a schedule must be at least 1ms, but is " + pause.toMillis() + "ms.");
         }
     }
 

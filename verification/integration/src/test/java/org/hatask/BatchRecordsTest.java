@@ -7,7 +7,6 @@ import static org.hatask.BatchesTest.eventually;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +17,7 @@ import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
@@ -132,12 +132,11 @@ class BatchRecordsTest {
             staging.complete(store.listBatches(Set.of(), null, 1).get(0));
             throw new IllegalStateException("every attempt");
         };
-        String key = "@scheduled@" + store.now().truncatedTo(ChronoUnit.SECONDS);
         String template =
                 tasks.prepare("parent").startAfter(Duration.ofDays(1)).submit().id();
         TaskRecord call = store.find(List.of(template)).get(0);
         store.submit(List.of(TaskRecord.submitted(
-                "run", "parent", call.signature(), call.arguments(), store.now(), "n1", key, Duration.ZERO, null, 1)));
+                "run", "parent", call.signature(), call.arguments(), store.now(), "n1", null, Duration.ZERO, null, 1).withSchedule(new ScheduledRun("s", store.now()))));
         eventually(() -> tasks.findBatch("run")
                 .filter(batch -> batch.state() == BatchState.ABANDONED)
                 .isPresent());

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,8 +18,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.hatask.internal.cluster.MasterChange;
-import org.hatask.internal.cluster.MasterElection;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -44,7 +41,6 @@ class ClusterTest {
 
         static final Map<String, CountDownLatch> LATCHES = new ConcurrentHashMap<>();
         static final Queue<String> TICKS = new ConcurrentLinkedQueue<>();
-        static final Set<String> FIRED_BY = ConcurrentHashMap.newKeySet();
         static final Queue<String> RUNS = new ConcurrentLinkedQueue<>();
         static final CompletableFuture<Void> CANCELLED = new CompletableFuture<>();
 
@@ -150,8 +146,8 @@ class ClusterTest {
         @HaTask
         @Scheduled(fixedRate = 50)
         public void tick() {
-            TICKS.add(cluster.self().id());
-            FIRED_BY.add(TaskContext.current().callerNode());
+            TICKS.add(TaskContext.current().scheduledTime().orElseThrow() + "#"
+                    + TaskContext.current().attempt());
         }
 
         @HaTask
@@ -306,17 +302,13 @@ class ClusterTest {
                 .isThrownBy(() -> desk(worker).reject());
     }
 
-    /** All three nodes have the schedule, but only the master's trigger counts. Otherwise other nodes would fire ticks too. */
     @Test
     void aScheduledTaskFiresOnceATickInTheWholeCluster() {
-        // The role is ANY, so the master dispatches its ticks to every node in turn.
-        await().until(() -> Desk.TICKS.size() > 20 && Set.copyOf(Desk.TICKS).size() == 3);
+        Desk.TICKS.clear();
 
-        // If the machine paused for longer than a session timeout, there has been more than one master.
-        await().untilAsserted(() -> assertThat(
-                        nodes.node("n1").bean(MasterElection.class).history())
-                .extracting(MasterChange::nodeId)
-                .containsAll(Desk.FIRED_BY));
+        await().until(() -> Desk.TICKS.size() > 20);
+
+        assertThat(List.copyOf(Desk.TICKS)).doesNotHaveDuplicates();
     }
 
     @Test

@@ -200,7 +200,7 @@ class ConsoleEndpointTest {
     }
 
     @Test
-    void aScheduleShowsItsRecentRunsAndIsNoTask() throws Exception {
+    void aScheduleShowsItsRecentRunsWhichAreTasks() throws Exception {
         await().atMost(LONG).until(() -> endpoint.status("/schedules/yearly") == 200);
         for (int run = 1; run <= 22; run++) {
             int runs = run;
@@ -215,7 +215,7 @@ class ConsoleEndpointTest {
 
         JsonNode runs = endpoint.get("/schedules?task=yearly&state=failed").at("/schedules/0/recentRuns");
         assertThat(runs.findValuesAsText("scheduledTime"))
-                .isEqualTo(IntStream.range(0, 18)
+                .isEqualTo(IntStream.range(0, 20)
                         .mapToObj(i -> time(22 - i).toString())
                         .toList());
         assertThat(runs.get(0).toString())
@@ -225,17 +225,10 @@ class ConsoleEndpointTest {
         JsonNode record = endpoint.get("/schedules/yearly").get("record");
         assertThat(record.get("stackTrace").asText()).contains("Shop.yearly(");
 
-        assertThat(ids("task=yearly")).isEmpty();
-        assertThat(endpoint.get("/durable").get("byTask").has("yearly")).isFalse();
-        assertThat(endpoint.send("/durable", "{'action': 'cancel', 'task': 'yearly'}", 200)
-                        .get("changed")
-                        .asInt())
-                .isZero();
-        assertThat(endpoint.post(
-                        "/durable",
-                        "{'action': 'cancel', 'id': '" + record.at("/task/id").asText() + "'}",
-                        409))
-                .contains("is a schedule");
+        assertThat(ids("task=yearly&state=failed"))
+                .containsExactly(record.at("/task/id").asText());
+        assertThat(endpoint.get("/durable").at("/byTask/yearly/SUCCEEDED").asInt())
+                .isEqualTo(21);
         assertThat(endpoint.post("/schedules", "{'action': 'dismiss', 'task': 'yearly'}", 200))
                 .isEqualTo("Dismissed: 1.");
         assertThat(endpoint.get("/schedules/yearly").get("schedule").hasNonNull("failedAt"))

@@ -284,12 +284,11 @@ class DurableTasksTest {
     }
 
     @Test
-    void scheduledTaskIsSubmittedByTheMasterAlone() {
+    void eachRunOfAFrequentScheduleIsATask() {
         await().until(() -> RUNS.containsKey("tick") && RUNS.get("tick").get() > 3);
 
-        assertThat(tasks("n1").list("desk.tick", Set.of(), 1000))
-                .extracting(DurableTask::submittedBy)
-                .containsOnly(nodes.master().id());
+        assertThat(tasks("n1").list("desk.tick", Set.of(TaskState.SUCCEEDED), 1000))
+                .hasSizeGreaterThanOrEqualTo(3);
     }
 
     @Test

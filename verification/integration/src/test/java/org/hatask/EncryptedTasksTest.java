@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +77,8 @@ class EncryptedTasksTest {
     }
 
     private String tables() {
-        return jdbc.queryForList("SELECT * FROM ha_task") + "" + jdbc.queryForList("SELECT * FROM ha_task_history");
+        return jdbc.queryForList("SELECT * FROM ha_task") + "" + jdbc.queryForList("SELECT * FROM ha_task_history")
+                + jdbc.queryForList("SELECT * FROM ha_schedule");
     }
 
     @Test
@@ -122,6 +124,7 @@ class EncryptedTasksTest {
 
         jdbc.update("UPDATE ha_task SET due_at = 0");
         start(ENCRYPT, NEW_KEY);
+        nodes.bean("n1", TaskManager.class).schedules().run("bank.pay", "rent", null);
         await().untilAsserted(() -> assertThat(PAID).containsExactlyInAnyOrder(SECRET + "-once", SECRET + "-rent"));
     }
 }

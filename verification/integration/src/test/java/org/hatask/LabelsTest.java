@@ -224,8 +224,6 @@ class LabelsTest {
                         "No available node has the label gpu for task fired, task firedHere, task local, task render,"
                                 + " task stored, task strict, task tick",
                         "No available node has the labels eu, gpu for group models");
-        await().during(Duration.ofSeconds(1))
-                .untilAsserted(() -> assertThat(output.getAll()).containsOnlyOnce("Exception: Task fired ("));
         assertThat(stored).isNotDone();
 
         cluster.add("gpu2");

@@ -202,12 +202,15 @@ class LimitedTasksTest {
 
         schedules.put("flow.sync", "main", yearly, "shop");
 
-        JsonNode stored = operator.detail("schedules", "flow.sync", "id=main");
-        assertThat(stored.findValue("taskKey").asText()).isEqualTo("shop");
+        schedules.put("flow.sync", "main", yearly, "other shop");
+        operator.command("schedules", "run", "task=flow.sync", "id=main");
+
+        JsonNode stored = await().until(
+                        () -> operator.detail("schedules", "flow.sync", "id=main"),
+                        found -> found.hasNonNull("record"));
+        assertThat(stored.findValue("taskKey").asText()).isEqualTo("other shop");
         assertThat(stored.findValue("priority").asInt()).isEqualTo(3);
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> schedules.put("flow.sync", "main", yearly, "other shop"))
-                .withMessageContaining("Use one id for each key");
+
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> schedules.put("flow.apply", "main", yearly, "anna", "1"))
                 .withMessageContaining("its limit is ordered");

@@ -154,7 +154,7 @@ class LoneNodeTest {
 
         @Test
         void itKeepsSchedulesThatAreCreatedAtRuntime(@Autowired HaSchedules schedules) {
-            schedules.put("shop.refill", "tea", Timing.atRate(Timing.SHORTEST), "tea");
+            schedules.put("shop.refill", "tea", Timing.atRate(Duration.ofSeconds(1)), "tea");
 
             await().until(() -> shop.refilled().contains("tea"));
             assertThat(schedules.remove("shop.refill", "tea")).isTrue();

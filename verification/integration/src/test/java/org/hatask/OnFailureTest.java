@@ -183,7 +183,9 @@ class OnFailureTest {
 
         FailedTask nightly = awaitHandled("nightly");
 
-        assertThat(nightly.id()).endsWith("@" + nightly.scheduledTime());
+        assertThat(node.bean(HaTasks.class).find(nightly.id()))
+                .map(DurableTask::state)
+                .contains(TaskState.FAILED);
         assertThat(nightly.exception()).isInstanceOf(SoldOut.class);
         assertThat(awaitHandled("ship").arguments()).containsExactly(new Order(1, List.of()), "x");
         assertThat(node.bean(HaSchedules.class).list())

@@ -126,7 +126,7 @@ class RenameTest {
 
         nodes.stop("n1");
         TaskManager manager = nodes.bean("n2", TaskManager.class);
-        patiently().until(() -> manager.list(new TaskQuery(null, Set.of(), null, true, null, 20)).stream()
+        patiently().until(() -> manager.list(new TaskQuery(null, Set.of(), null, null, 20)).stream()
                 .anyMatch(task -> task.task().equals("new.count") && task.attempt() > 0));
         assertThat(after.prepare("new.send", "a").idempotencyKey("a").submit().id())
                 .isEqualTo(waiting);

@@ -109,7 +109,7 @@ class SpringSchedulingTest {
     }
 
     @Test
-    void runsThatSpringFiresHaveTheirPlannedTime() {
+    void runsOnALoneNodeHaveTheirPlannedTime() {
         await().atMost(TestNodes.TIMEOUT).until(() -> REPORTS.size() >= 2 && !ARCHIVES.isEmpty());
 
         assertThat(REPORTS.get(0).orElseThrow().getNano()).isZero();
@@ -119,16 +119,17 @@ class SpringSchedulingTest {
     }
 
     @Test
-    void springListsAndObservesTheRunsThatItFires() {
+    void springListsAndObservesOnlyTheMethodsThatAreNoTasks() {
         assertThat(new ScheduledTasksEndpoint(
                                 node.getBeansOfType(ScheduledTaskHolder.class).values())
                         .scheduledTasks()
                         .getFixedRate())
                 .extracting(task -> task.getRunnable().getTarget())
-                .contains(Shop.class.getName() + ".tick", Reception.class.getName() + ".receive");
+                .doesNotContain(Shop.class.getName() + ".tick")
+                .contains(Reception.class.getName() + ".receive");
         MeterRegistry meters = node.getBean(MeterRegistry.class);
         await().atMost(TestNodes.TIMEOUT).untilAsserted(() -> assertThat(meters.find("tasks.scheduled.execution")
-                        .tag("code.function", "tick")
+                        .tag("code.function", "receive")
                         .tag("outcome", "SUCCESS")
                         .timer())
                 .isNotNull());

@@ -374,21 +374,21 @@ class SubmissionTransactionTest {
         }
 
         void run(Row row) {
-            earlier = tasksAndSchedules().map(TaskRecord::id).toList();
+            earlier = allTasks().map(TaskRecord::id).toList();
             logStart = output.length();
             row.action().accept(this);
-            assertThat(newTasks()).as(name).hasSize(row.stored());
+            assertThat(newTasks().size() + schedules.find(TASK, name).stream().count())
+                    .as(name)
+                    .isEqualTo(row.stored());
             assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
         }
 
-        private Stream<TaskRecord> tasksAndSchedules() {
-            return store.list(new TaskQuery(TASK, Set.of(), null, true, null, 1000)).stream();
+        private Stream<TaskRecord> allTasks() {
+            return store.list(new TaskQuery(TASK, Set.of(), null, null, 1000)).stream();
         }
 
         List<TaskRecord> newTasks() {
-            return tasksAndSchedules()
-                    .filter(task -> !earlier.contains(task.id()))
-                    .toList();
+            return allTasks().filter(task -> !earlier.contains(task.id())).toList();
         }
 
         /** The first future of a row with a stored task succeeds. All other futures fail. */

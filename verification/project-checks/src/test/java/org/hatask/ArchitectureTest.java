@@ -73,9 +73,27 @@ class ArchitectureTest {
 
     /** Other packages use the interfaces in the package {@code cluster}. */
     @ArchTest
-    static final ArchRule onlyStoresAndTheLifecycleUseTheElectionCode = onlyUsedBy(
-            List.of("coordination..", "lifecycle", "jdbc.coordination", "zookeeper", "autoconfigure"),
+    static final ArchRule onlyStoresSchedulesAndTheLifecycleUseTheElectionCode = onlyUsedBy(
+            List.of(
+                    "coordination..",
+                    "lifecycle",
+                    "durable",
+                    "durable.schedule",
+                    "jdbc.coordination",
+                    "zookeeper",
+                    "autoconfigure"),
             INTERNAL + "coordination..");
+
+    /** Only the classes that assemble the engine know the schedules. To the worker, a run is an ordinary task. */
+    @ArchTest
+    static final ArchRule theWorkerDoesNotUseSchedules = noClasses()
+            .that()
+            .resideInAPackage(INTERNAL + "durable")
+            .and()
+            .haveNameNotMatching(".*\\.(TaskManager|DurableRuntime)")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(INTERNAL + "durable.schedule");
 
     @ArchTest
     static final ArchRule onlyTheZooKeeperModuleUsesZooKeeper =

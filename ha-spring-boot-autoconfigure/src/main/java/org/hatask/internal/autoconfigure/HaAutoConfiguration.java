@@ -19,13 +19,13 @@ import org.hatask.internal.cluster.NodeComponents;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.component.ScheduledMethodProcessor;
 import org.hatask.internal.coordination.CrashWitnesses;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.StoreGroups;
 import org.hatask.internal.dispatch.CallerCheck;
 import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.dispatch.FiringProcessor;
 import org.hatask.internal.dispatch.HaTaskInterceptor;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
 import org.hatask.internal.dispatch.MethodSecurity;
@@ -36,12 +36,12 @@ import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.dispatch.Strategies;
 import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.dispatch.TaskLoadBalancer;
-import org.hatask.internal.durable.DurableSchedules;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transaction;
 import org.hatask.internal.durable.WorkerSettings;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.DurableSchedules;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
@@ -137,7 +137,6 @@ public class HaAutoConfiguration {
                         beans.getBean(TaskInvoker.class),
                         beans.getBean(ClusterState.class),
                         beans.getBean(StoreGroups.class),
-                        beans.getBean(Coordination.class),
                         beans.getBean(DurableTasks.class),
                         beans.getBeanProvider(CallerCheck.class).stream().toList(),
                         beans.getBean(SubmissionCheck.class),
@@ -145,19 +144,19 @@ public class HaAutoConfiguration {
     }
 
     /**
-     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link FiringProcessor}, which distinguishes
-     * calls by the scheduler from ordinary calls. The bean is found by type, because its name differs between Spring
+     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link ScheduledMethodProcessor}, which leaves
+     * out the tasks. The bean is found by type, because its name differs between Spring
      * versions.
      */
     @Bean
-    static BeanFactoryPostProcessor haFiringProcessor() {
+    static BeanFactoryPostProcessor haScheduledMethodProcessor() {
         return beans -> {
             BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
             for (String name : beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false)) {
                 BeanDefinition original = registry.getBeanDefinition(name);
                 if (original.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
-                        && !FiringProcessor.class.getName().equals(original.getBeanClassName())) {
-                    RootBeanDefinition replacement = new RootBeanDefinition(FiringProcessor.class);
+                        && !ScheduledMethodProcessor.class.getName().equals(original.getBeanClassName())) {
+                    RootBeanDefinition replacement = new RootBeanDefinition(ScheduledMethodProcessor.class);
                     replacement.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
                     replacement.getPropertyValues().addPropertyValues(original.getPropertyValues());
                     registry.removeBeanDefinition(name);
@@ -394,6 +393,7 @@ public class HaAutoConfiguration {
             ClusterEvents events,
             LinkTransport transport,
             Dispatcher dispatcher,
+            Store coordination,
             NodeLifecycle node) {
         Supplier<TaskStore> store = beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
                 ? SingletonSupplier.of(() -> store(beans))
@@ -403,6 +403,7 @@ public class HaAutoConfiguration {
                 () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
                 new TaskManager.DurableDependencies(
                         cluster,
+                        coordination,
                         masterships,
                         executor,
                         transport,
@@ -528,6 +529,7 @@ public class HaAutoConfiguration {
             Reachability reachability,
             Dispatcher dispatcher,
             MasterComponents components,
+            BeanFactory beans,
             HaProperties properties,
             Environment environment) {
         cluster.addListener((before, after) -> transport.setMembers(after.members()));
@@ -544,7 +546,8 @@ public class HaAutoConfiguration {
                     Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
                     identity.warnAboutDefaults(self, properties.strategy() == HaProperties.ElectionMode.MANUAL);
                     return self.withTasks(NodeTasks.of(registrar.registry().signatures()))
-                            .withLimits(registrar.registry().limits());
+                            .withLimits(registrar.registry().limits())
+                            .withTaskStore(beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN));
                 },
                 coordination,
                 gate::admit,

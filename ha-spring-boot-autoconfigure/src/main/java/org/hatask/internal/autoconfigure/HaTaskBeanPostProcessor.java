@@ -9,7 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.internal.dispatch.HaTaskInterceptor;
-import org.hatask.internal.dispatch.ScopedFiringInterceptor;
 import org.hatask.internal.execute.InvalidTaskException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskDefinitionFactory;
@@ -95,22 +94,15 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
                 && TestSupport.isMock(bean);
     }
 
-    /**
-     * Processes the target of a scoped proxy. The proxy dispatches the tasks, so only scheduled invocations, which
-     * bypass the proxy, need an interceptor here.
-     */
+    /** Checks the target of a scoped proxy, which needs no interceptor, because the proxy dispatches the tasks. */
     private Object behindScopedProxy(Object bean, String proxyName, Class<?> target) {
-        Map<Method, TaskDefinition> tasks = definitions.get().definitions(proxyName, target);
         if (!TaskRegistrar.isIntercepted(beans.getBean(proxyName))) {
             throw new InvalidTaskException(
                     "Bean '" + proxyName + "' of " + target.getName()
                             + " has tasks, but its declared type hides them from its scoped proxy.",
                     "Let its @Bean method return " + target.getName() + " or an interface with @HaTask methods.");
         }
-        if (tasks.values().stream().noneMatch(TaskDefinition::scheduled)) {
-            return bean;
-        }
-        return intercepted(bean, proxyName, target, new ScopedFiringInterceptor(tasks, () -> beans.getBean(proxyName)));
+        return bean;
     }
 
     private Object intercepted(Object bean, String beanName, Class<?> target, MethodInterceptor interceptor) {

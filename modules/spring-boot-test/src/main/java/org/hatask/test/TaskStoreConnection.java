@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.internal.durable.ReservedConnections;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +40,10 @@ final class TaskStoreConnection implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
-            clock.attach(store);
-            return wrap(store);
+            clock.attach(store::setClockOffset);
+ return wrap(store);
+        } else if (bean instanceof TaskManager manager) {
+            clock.attach(manager::setClockOffset);
         }
         return bean;
     }
@@ -66,10 +70,17 @@ final class TaskStoreConnection implements BeanPostProcessor {
         releaseRegistration.run();
     }
 
-    private @Nullable Object invoke(TaskStore store, Method method, @Nullable Object @Nullable [] arguments)
+    private @Nullable Object invoke(Object store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
         if (method.getDeclaringClass() == ReservedConnections.class) {
             return wrap(((ReservedConnections) store).reserved());
+        }
+        if (method.getName().equals("schedules")) {
+            ScheduleStore schedules = ((TaskStore) store).schedules();
+            return Proxy.newProxyInstance(
+                    ScheduleStore.class.getClassLoader(),
+                    new Class<?>[] {ScheduleStore.class},
+                    (proxy, called, values) -> invoke(schedules, called, values));
         }
         boolean isLocal = LOCAL_METHODS.contains(method.getName());
         if (isKilled && !isLocal) {
@@ -79,7 +90,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
         }
         if (method.getName().equals("register") && arguments != null) {
-            releaseRegistration = () -> store.release(String.valueOf(arguments[0]));
+            releaseRegistration = () -> ((TaskStore) store).release(String.valueOf(arguments[0]));
         }
         try {
             return method.invoke(store, arguments);

@@ -43,7 +43,7 @@ class ProofSchedules {
         Timing timing = Timing.cron("*/" + seconds + " * * * * *", ZoneOffset.UTC);
         for (boolean done = false; !done; ) {
             try {
-                schedules.put(ProofTasks.SCHEDULED, "schedule " + i, timing, seconds);
+                schedules.put(ProofTasks.SCHEDULED, "schedule " + i, timing, i, seconds);
                 done = true;
             } catch (TaskStoreException e) {
                 log.warn("Schedule {} is put again", i, e);

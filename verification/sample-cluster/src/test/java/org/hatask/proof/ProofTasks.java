@@ -54,8 +54,9 @@ public class ProofTasks {
 
     /** Runs on a schedule, and records its start time instead of a number. */
     @HaTask(name = SCHEDULED, delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 10, delay = "200ms"))
-    public void scheduled(int everySeconds) throws InterruptedException {
-        String name = SCHEDULED + "-" + everySeconds;
+    public void scheduled(int schedule, int everySeconds) throws InterruptedException {
+        String name = SCHEDULED + "-" + everySeconds + "-" + schedule + "-"
+                + TaskContext.current().scheduledTime().orElseThrow().getEpochSecond();
         note("begin", name, (int) Instant.now().getEpochSecond());
         TimeUnit.MILLISECONDS.sleep(50);
         note("end", name, 0);

@@ -1,11 +1,12 @@
 package org.hatask.internal.actuator;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Instant;
 import java.util.List;
 import org.hatask.BatchStatus;
-import org.hatask.internal.durable.Schedules;
 import org.hatask.internal.durable.StackTraceText;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param stackTrace the exception of the latest failure with its causes; null if the store has none
  * @param batch the id of the batch in which the task is a child or the {@code then} task
  * @param startedBatch the id of the batch of which the task is the parent
- * @param schedule the id of the schedule if the record belongs to a schedule; empty for {@code @Scheduled}
+ * @param schedule the id of the schedule that has submitted the task; empty for {@code @Scheduled}
+ * @param scheduledFor the planned time of that run
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record DurableTaskDetail(
@@ -31,7 +33,8 @@ public record DurableTaskDetail(
         @Nullable String stackTrace,
         @Nullable String batch,
         @Nullable String startedBatch,
-        @Nullable String schedule) {
+        @Nullable String schedule,
+        @Nullable Instant scheduledFor) {
 
     static DurableTaskDetail of(TaskRecord task, TaskManager manager) {
         return new DurableTaskDetail(
@@ -44,6 +47,7 @@ public record DurableTaskDetail(
                 StackTraceText.of(task.failure()),
                 BatchIds.batchOf(task.id()).orElse(null),
                 manager.batches().findByParent(task.id()).map(BatchStatus::id).orElse(null),
-                task.belongsToSchedule() ? Schedules.idOf(task) : null);
+                task.schedule() == null ? null : task.schedule().scheduleId(),
+                TaskRuns.scheduledTime(task).orElse(null));
     }
 }

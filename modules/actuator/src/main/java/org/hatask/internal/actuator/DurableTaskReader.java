@@ -90,10 +90,7 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
         return read(manager, Arrays.asList("tasks", parameters, id, atMost), () -> {
             TaskPage page = id == null
                     ? manager.search(filter, after, atMost)
-                    : new TaskPage(
-                            manager.summary(id.strip()).filter(task -> !task.belongsToSchedule()).stream()
-                                    .toList(),
-                            null);
+                    : new TaskPage(manager.summary(id.strip()).stream().toList(), null);
             TaskCounts taskCounts = counts.get();
             return new DurableOverview(
                     taskCounts.byState(),

@@ -24,10 +24,9 @@ import org.hatask.HaSchedule;
 import org.hatask.Timing;
 import org.hatask.internal.actuator.StoreRequests.Message;
 import org.hatask.internal.actuator.StoreRequests.RequestException;
-import org.hatask.internal.durable.Schedules;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskQuery;
-import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.schedule.Schedules;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,9 +64,10 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
     /**
      * One schedule.
      *
-     * @param record the attempts and the stack trace
+     * @param record the task of the latest run that has started; null if there is none, or after its retention
      */
-    public record ScheduleDetail(ScheduleReport schedule, DurableTaskDetail record) {}
+    public record ScheduleDetail(
+            ScheduleReport schedule, @Nullable DurableTaskDetail record) {}
 
     /**
      * The response to an operator command.
@@ -85,38 +85,39 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
             throw invalid("'state' must be failed, and needs 'task'.");
         }
         return read(manager, Arrays.asList("schedules", task, state, atMost), () -> {
-            int readAtMost = task == null ? atMost : TaskQuery.MAX;
-            List<HaSchedule> read = task != null && state != null
-                    ? manager.schedules().failed(task)
-                    : manager.schedules().list(readAtMost + 1);
-            List<HaSchedule> matching = read.stream()
-                    .filter(schedule -> task == null || schedule.task().equals(task))
-                    .toList();
+            List<Schedules.ScheduleView> found = task != null && state != null
+                    ? manager.schedules().failed(task, atMost + 1)
+                    : manager.schedules().list(task, atMost + 1);
             return new ScheduleList(
-                    withBatches(matching.stream().limit(atMost).toList()),
-                    manager.paused(),
-                    read.size() > readAtMost || matching.size() > atMost);
+                    withBatches(found.stream().limit(atMost).toList()), manager.paused(), found.size() > atMost);
         });
     }
 
-    private List<ScheduleReport> withBatches(List<HaSchedule> schedules) {
+    private List<ScheduleReport> withBatches(List<Schedules.ScheduleView> schedules) {
         List<ScheduleReport> reports = new ArrayList<>();
         int remaining = MAX_WITH_BATCHES;
-        for (HaSchedule schedule : schedules) {
-            boolean startsBatch = manager.batches().startsBatch(schedule.task());
-            Optional<TaskRecord> record = startsBatch && remaining-- > 0
-                    ? manager.schedules().record(schedule.task(), schedule.id())
-                    : Optional.empty();
-            reports.add(record.map(this::report).orElseGet(() -> new ScheduleReport(schedule, List.of(), startsBatch)));
+        for (Schedules.ScheduleView view : schedules) {
+            boolean startsBatch = manager.batches().startsBatch(view.schedule().task());
+            reports.add(
+                    startsBatch && remaining-- > 0
+                            ? report(view)
+                            : new ScheduleReport(view.schedule(), List.of(), startsBatch));
         }
         return reports;
     }
 
-    private ScheduleReport report(TaskRecord record) {
+    private ScheduleReport report(Schedules.ScheduleView view) {
         return new ScheduleReport(
-                manager.schedules().view(record),
-                manager.batches().findByRuns(record),
-                manager.batches().startsBatch(record.task()));
+                view.schedule(),
+                manager.batches().findByParents(view.recentRunIds()),
+                manager.batches().startsBatch(view.schedule().task()));
+    }
+
+    private @Nullable DurableTaskDetail lastRun(Schedules.ScheduleView view) {
+        return Optional.ofNullable(view.lastRunId())
+                .flatMap(manager::find)
+                .map(run -> DurableTaskDetail.of(run, manager))
+                .orElse(null);
     }
 
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */
@@ -124,8 +125,8 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
     Object detail(String task, @Nullable String id) {
         requireRunning(manager);
         return read(manager, Arrays.asList("schedule", task, id), () -> manager.schedules()
-                .record(task, id == null ? "" : id)
-                .map(record -> new ScheduleDetail(report(record), DurableTaskDetail.of(record, manager)))
+                .view(task, id == null ? "" : id)
+                .map(view -> new ScheduleDetail(report(view), lastRun(view)))
                 .orElse(null));
     }
 

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param missingLabels the labels that the node lacks for its tasks and groups
  * @param limits the limits that the node declares for its stored tasks
  * @param components the node's {@code @MasterOnly} beans
+ * @param hasTaskStore false if the node runs its schedules from the coordination store
  */
 public record Node(
         String id,
@@ -50,7 +51,8 @@ public record Node(
         Set<String> labels,
         MissingLabels missingLabels,
         List<TaskLimit> limits,
-        NodeComponents components) {
+        NodeComponents components,
+        boolean hasTaskStore) {
 
     public Node {
         // A stored record may lack these fields.
@@ -90,7 +92,8 @@ public record Node(
                 Set.of(),
                 MissingLabels.NONE,
                 List.of(),
-                NodeComponents.NONE);
+                NodeComponents.NONE,
+                false);
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -135,35 +138,39 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
-        return copy(newState, tasks, version, links, labels, missingLabels, limits, components);
+        return copy(newState, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return copy(state, newTasks, version, links, labels, missingLabels, limits, components);
+        return copy(state, newTasks, version, links, labels, missingLabels, limits, components, hasTaskStore);
     }
 
     public Node withVersion(@Nullable String newVersion) {
-        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components);
+        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components, hasTaskStore);
     }
 
     public Node withLinks(NodeLinks newLinks) {
-        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components);
+        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components, hasTaskStore);
     }
 
     public Node withLabels(Set<String> newLabels) {
-        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components);
+        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components, hasTaskStore);
     }
 
     public Node withMissingLabels(MissingLabels newMissingLabels) {
-        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components);
+        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components, hasTaskStore);
     }
 
     public Node withLimits(List<TaskLimit> newLimits) {
-        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components);
+        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components, hasTaskStore);
     }
 
     public Node withComponents(NodeComponents newComponents) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents);
+        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents, hasTaskStore);
+    }
+
+    public Node withTaskStore(boolean present) {
+        return copy(state, tasks, version, links, labels, missingLabels, limits, components, present);
     }
 
     private Node copy(
@@ -174,7 +181,8 @@ public record Node(
             Set<String> newLabels,
             MissingLabels newMissingLabels,
             List<TaskLimit> newLimits,
-            NodeComponents newComponents) {
+            NodeComponents newComponents,
+            boolean newHasTaskStore) {
         return new Node(
                 id,
                 incarnation,
@@ -191,7 +199,8 @@ public record Node(
                 newLabels,
                 newMissingLabels,
                 newLimits,
-                newComponents);
+                newComponents,
+                newHasTaskStore);
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -100,6 +100,11 @@ public final class StorePaths {
         return root + "/declarations";
     }
 
+    /** Returns the parent of the records with which nodes without a task store run their schedules. */
+    public String schedules() {
+        return root + "/schedules";
+    }
+
     /** Returns the records that must exist before any other write, parents first. */
     public List<String> persistent() {
         return List.of(
@@ -116,6 +121,7 @@ public final class StorePaths {
                 lease(),
                 groups(),
                 leaders(),
+                schedules(),
                 declarations());
     }
 }

@@ -59,7 +59,7 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     }
 
     /** Returns the run that is registering the scheduled methods of this bean on the current thread, or null. */
-    public static @Nullable ComponentRun scheduling(Object bean) {
+    static @Nullable ComponentRun scheduling(Object bean) {
         return DeferredSchedules.isStarting(bean) && TaskContext.current() instanceof ComponentRun run ? run : null;
     }
 
@@ -86,7 +86,7 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     }
 
     /** Calls a scheduled method like {@link #invoke}, and records the outcome for {@link #describeScheduledFailure}. */
-    public void invokeScheduled(Method method, Runnable firing) {
+    void invokeScheduled(Method method, Runnable firing) {
         invoke(() -> {
             try {
                 firing.run();

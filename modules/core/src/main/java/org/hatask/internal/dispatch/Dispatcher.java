@@ -34,7 +34,6 @@ import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.KeyQueues;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
@@ -495,7 +494,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private Execution newExecution(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, int depth) {
-        String taskId = ScheduledTimes.append(taskIds.next(), FiringProcessor.consumeFiring(task));
+        String taskId = taskIds.next();
         return newExecution(task, taskId, state, arguments, depth, () -> observer.callStarted(task, taskId));
     }
 

@@ -49,8 +49,7 @@ import org.jspecify.annotations.Nullable;
  * from {@link #next()}, and passes the outcome of a {@link Step.SendAttempt} or {@link Step.QueryOutcome} to {@link
  * #onOutcome}. If the caller stops waiting, the dispatcher calls {@link #abandon}.
  *
- * <p>A <em>direct call</em> is a call that is not stored as a durable task. A <em>scheduled run</em> is a direct call
- * that Spring's scheduler makes. A <em>nested</em> call is one that a task makes. A <em>rerun</em> is a repeated
+ * <p>A <em>direct call</em> is a call that is not stored as a durable task. A <em>nested</em> call is one that a task makes. A <em>rerun</em> is a repeated
  * attempt that does not count towards {@code maxAttempts}. All retry rules of direct calls are in this class:
  *
  * <ul>
@@ -59,8 +58,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Failed or unknown: another attempt follows only if the task's {@code retry} allows one. Nodes that have not
  *       been tried come first.
  *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt does not count towards {@code
- *       maxAttempts}. A scheduled run needs no {@code retry} for this, and the loss of its node counts as an
- *       interruption.
+ *       maxAttempts}.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
  *   <li>Succeeded or cancelled: the call is finished.
  * </ul>
@@ -758,15 +756,11 @@ final class Execution {
 
     /** Returns whether the attempt may be repeated without counting towards {@code maxAttempts}. */
     private boolean isRerun(Outcome.Unknown unknown) {
-        // isRun() means a scheduled run here. allowsAnother(1) means that the task has retry configured.
-        boolean eligible = task.isRun()
-                ? !unknown.timedOut()
-                : unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED && retry.allowsAnother(1);
-        return eligible && mayRerun();
-    }
-
-    private boolean mayRerun() {
-        return task.onNodeLoss() == NodeLoss.RERUN && reruns < MAX_RERUNS;
+        // allowsAnother(1) means that the task has retry configured.
+        return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
+                && retry.allowsAnother(1)
+                && task.onNodeLoss() == NodeLoss.RERUN
+                && reruns < MAX_RERUNS;
     }
 
     /** Returns whether the settings allow a retry after this unknown outcome, if attempts remain. */
@@ -804,21 +798,12 @@ final class Execution {
         } else if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
-            // A scheduled run that failed only because its nested call was interrupted or lost counts as interrupted.
-            boolean rerun = task.isRun() && mayRerun() && (failed.isInterruptedCall() || failed.isLostCall());
-            reruns += rerun ? 1 : 0;
-            retryOrFail(node, failed.error(), CallResult.FAILED, rerun || retry.covers(failed), !rerun);
+            retryOrFail(node, failed.error(), CallResult.FAILED, retry.covers(failed), true);
         } else if (outcome instanceof Outcome.Unknown unknown) {
             HaException error = unknownError(node, unknown);
-            boolean rerun = isRerun(unknown);
-            reruns += rerun ? 1 : 0;
+            reruns += isRerun(unknown) ? 1 : 0;
             // Only a timeout gets a pause: a lost or stopped node is simply replaced by another.
-            retryOrFail(
-                    node,
-                    error,
-                    CallResult.UNKNOWN,
-                    rerun && task.isRun() || mayRepeat(unknown, error),
-                    unknown.timedOut());
+            retryOrFail(node, error, CallResult.UNKNOWN, mayRepeat(unknown, error), unknown.timedOut());
         } else if (outcome instanceof Outcome.NotSent notSent) {
             skipNode(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {

@@ -1,23 +1,19 @@
 package org.hatask.internal.dispatch;
 
 import java.lang.reflect.Method;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.OffRole;
-import org.hatask.TaskContext;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
@@ -37,8 +33,7 @@ import reactor.util.context.ContextView;
 
 /**
  * The entry point of every task call: the advice on the proxy of a bean with {@code @HaTask} methods. Passes a call to
- * the task store if the task is durable, and otherwise (a <em>direct</em> call) to the {@link Dispatcher}. A call that
- * Spring's scheduler makes is a <em>firing</em>; see {@link FiringProcessor}. Thread-safe.
+ * the task store if the task is durable, and otherwise (a <em>direct</em> call) to the {@link Dispatcher}. Thread-safe.
  */
 public final class HaTaskInterceptor implements MethodInterceptor {
 
@@ -46,9 +41,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private final Supplier<Engine> engine;
     private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
-
-    /** The scheduled tasks that were last fired while no node had their labels. */
-    private final Set<String> firedWithoutLabels = ConcurrentHashMap.newKeySet();
 
     /**
      * The services that the interceptor needs. They are looked up at the first call, because beans are proxied before
@@ -58,7 +50,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param invoker recognizes the executor's own calls, which must not be dispatched again
      * @param cluster supplies the view of the cluster
      * @param mastership reports whether this node is the master
-     * @param coordination reports whether the view of the cluster is current
      * @param durable stores durable calls
      * @param checks report state of the caller that the task will not have
      * @param submissionCheck authorizes and validates durable calls
@@ -69,7 +60,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             TaskInvoker invoker,
             ClusterState cluster,
             Mastership mastership,
-            Coordination coordination,
             DurableCalls durable,
             List<CallerCheck> checks,
             SubmissionCheck submissionCheck,
@@ -93,7 +83,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
                 ? defer(task, invocation, services)
                 : dispatch(task, invocation, services);
-        Object result = task.isDurable() && !FiringProcessor.isFiring(task)
+        Object result = task.isDurable()
                 ? services.submissionCheck().checkAndSubmit(task, invocation.getArguments(), call)
                 : call.submit();
         if (task.isSuspending()) {
@@ -133,73 +123,12 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
     }
 
+    /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine services)
             throws Throwable {
-        if (FiringProcessor.isFiring(task)) {
-            // Spring fires on every node. Ignore the firing if a stored schedule runs the task, or if another
-            // node fires it.
-            if (services.durable().isScheduled(task) || !firesSchedule(task, services)) {
-                services.durable().recordFiring(task, Instant.now(), null);
-                return defaultResult(task);
-            }
-            if (isWaitingForLabels(task, services) || services.durable().hasUnfinishedBatch(task)) {
-                return defaultResult(task);
-            }
-            return withCallerAdvice(task, invocation, () -> fire(task, invocation, services));
-        }
-        return withCallerAdvice(task, invocation, () -> call(task, invocation, services));
-    }
-
-    /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
-    private @Nullable Object withCallerAdvice(
-            TaskDefinition task, MethodInvocation invocation, AdviceChain.Dispatch dispatch) throws Throwable {
-        return task.isDurable() ? dispatch.run() : advice.call(invocation, dispatch);
-    }
-
-    /**
-     * Returns whether to skip a firing because no node has the labels. The first such firing is not skipped, so that the lost run
-     * is reported. Later ones would only flood the log and block Spring's scheduler.
-     */
-    private boolean isWaitingForLabels(TaskDefinition task, Engine services) {
-        if (RoleRouter.missingLabels(services.cluster().view(), task).isEmpty()) {
-            firedWithoutLabels.remove(task.name());
-            return false;
-        }
-        return !firedWithoutLabels.add(task.name());
-    }
-
-    private static boolean firesSchedule(TaskDefinition task, Engine services) {
-        if (TaskContext.find().filter(TaskContext::isMasterOnly).isPresent()) {
-            return true; // The schedules of a @MasterOnly bean fire on only one node.
-        }
-        boolean isMaster = services.mastership().isHeld();
-        // Without the coordination store, the view may be stale, and another node may have replaced this one.
-        return MissingLinks.firesSchedule(services.cluster().view(), task, isMaster)
-                && (isMaster || services.coordination().status().state() == Coordination.Connectivity.CONNECTED);
-    }
-
-    /** Runs a scheduled task that has no stored schedule. Spring's scheduler logs the exception of a failed run. */
-    private static @Nullable Object fire(TaskDefinition task, MethodInvocation invocation, Engine services)
-            throws Throwable {
-        Instant time = FiringProcessor.scheduledTime(task);
-        try {
-            Object result = call(task.asRun(), invocation, services);
-            if (task.isSuspending() && result instanceof CompletableFuture<?> future) {
-                future.whenComplete((value, error) -> services.durable()
-                        .recordFiring(
-                                task,
-                                time,
-                                error instanceof CompletionException && error.getCause() != null
-                                        ? error.getCause()
-                                        : error));
-            } else {
-                services.durable().recordFiring(task, time, null);
-            }
-            return result;
-        } catch (Throwable e) {
-            services.durable().recordFiring(task, time, e);
-            throw e;
-        }
+        return task.isDurable()
+                ? call(task, invocation, services)
+                : advice.call(invocation, () -> call(task, invocation, services));
     }
 
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine services)
@@ -225,7 +154,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             check.beforeCall(task);
         }
         if (task.isDurable()) {
-            return services.durable().call(task, arguments(task, invocation), FiringProcessor.consumeFiring(task));
+            return services.durable().call(task, arguments(task, invocation));
         }
         services.durable().beforeDirectCall(task);
         Object result = null;
@@ -269,7 +198,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * Returns the task of the invoked method, or null. A proxy may have no target, as for a {@code @MasterOnly} bean
      * on a standby node; the target class is then read from the proxy.
      */
-    static @Nullable TaskDefinition taskOf(MethodInvocation invocation, Map<Method, TaskDefinition> tasks) {
+    private static @Nullable TaskDefinition taskOf(MethodInvocation invocation, Map<Method, TaskDefinition> tasks) {
         Object target = invocation.getThis();
         Class<?> type = target != null
                 ? target.getClass()

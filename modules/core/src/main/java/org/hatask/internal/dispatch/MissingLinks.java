@@ -148,24 +148,4 @@ public final class MissingLinks {
     static boolean isPartitioned(ClusterView view, String group) {
         return view.assignment().groups().getOrDefault(group, List.of()).size() > 1;
     }
-
-    /**
-     * Returns whether this node fires a {@code @Scheduled} task that has no stored schedule. Normally the master fires
-     * the task and sends the call. If the master cannot call any node that has the task's role and labels, or if
-     * {@code offRole} forbids that call, the first such node fires the task itself.
-     *
-     * @param holdsMastership whether this node holds the lease of the cluster's master
-     */
-    static boolean firesSchedule(ClusterView view, TaskDefinition task, boolean holdsMastership) {
-        Node master = view.masterNode().orElse(null);
-        List<Node> candidates =
-                RoleRouter.compatible(RoleRouter.candidates(view, task, view.partition(task.group(), null)), task);
-        boolean forwards = task.offRole() == OffRole.FORWARD;
-        if (master == null
-                || candidates.isEmpty()
-                || candidates.stream().anyMatch(forwards ? master::canCall : master::isSameProcessAs)) {
-            return holdsMastership;
-        }
-        return candidates.get(0).isSameProcessAs(view.self());
-    }
 }

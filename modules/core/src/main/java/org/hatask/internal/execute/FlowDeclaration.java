@@ -64,16 +64,10 @@ record FlowDeclaration(String where, String task) {
     void check(TaskDefinition definition) {
         FlowSettings flow = definition.flow();
         TaskLimit limit = flow.limit();
-        if (definition.isStored() || limit == null && flow.priority() == 0) {
+        if (definition.isDurable() || definition.scheduled() || limit == null && flow.priority() == 0) {
             return;
         }
-        if (definition.scheduled()) {
-            throw new InvalidTaskException(
-                    where + " has a limit or a priority, but its schedule is not stored, because the schedule is"
-                            + " disabled, fires only once, or fires more than once per second.",
-                    "Set delivery = DURABLE, so that each run is stored. Or use a cron expression or an interval of at"
-                            + " least 1s, or remove the limit and the priority.");
-        }
+
         if (flow.priority() != 0
                 || limit == null
                 || !new TaskLimit(limit.name(), Set.of(task), 0, null, false, true).equals(limit)) {

@@ -165,7 +165,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public Optional<Instant> scheduledTime() {
-        return journal == null ? ScheduledTimes.parse(attempt.taskId()) : journal.scheduledTime();
+        return journal == null ? Optional.empty() : journal.scheduledTime();
     }
 
     /** Starts to collect the submitted tasks, if this attempt is the parent of a batch. */

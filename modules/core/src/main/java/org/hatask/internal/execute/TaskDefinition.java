@@ -41,13 +41,11 @@ import reactor.core.publisher.Mono;
  * @param timeout the maximum duration of one attempt; applies to direct calls, except in the result of {@link #asRun()}
  * @param slowAfter the duration after which an attempt counts as slow
  * @param runLimits the limits of a durable task or a scheduled run
- * @param isRun whether this definition is the result of {@link #asRun()}
  * @param offRole how a call on a node without the role is handled
  * @param delivery whether a call is direct or durable
  * @param balance how one of several nodes is chosen
  * @param scheduled whether the method also has {@code @Scheduled}
- * @param timings the timings from {@code @Scheduled}; empty if the method fires only once, or too often for a stored
- *     schedule
+ * @param timings the timings from {@code @Scheduled}; empty if there is no schedule, or it is disabled
  * @param initialDelay the delay before the first run of a schedule without a cron expression
  * @param misfire how missed scheduled times are handled
  * @param async whether the method returns a {@code CompletableFuture} or a {@code Mono}, or suspends its
@@ -72,7 +70,6 @@ public record TaskDefinition(
         Duration timeout,
         Duration slowAfter,
         RunLimits runLimits,
-        boolean isRun,
         OffRole offRole,
         Delivery delivery,
         BalanceSettings balance,
@@ -139,7 +136,6 @@ public record TaskDefinition(
                 runLimits.timeout(),
                 NO_LIMIT,
                 runLimits,
-                true,
                 offRole,
                 delivery,
                 balance,
@@ -206,14 +202,14 @@ public record TaskDefinition(
         return delivery == Delivery.DURABLE;
     }
 
-    /** Returns whether the task has a schedule that the cluster can store, to run each scheduled time once. */
-    public boolean hasStorableSchedule() {
+    /** Returns whether the task has a schedule that is not disabled. */
+    public boolean hasSchedule() {
         return !timings.isEmpty();
     }
 
     /** Returns whether the task uses the task store, as a durable task or for its schedule. */
     public boolean isStored() {
-        return isDurable() || hasStorableSchedule();
+        return isDurable() || hasSchedule();
     }
 
     /** Returns whether the method returns a {@code Mono}. The subscription then executes the task, not the call. */

@@ -277,7 +277,6 @@ public final class TaskDefinitionFactory {
                             or(ownTimeout, TaskDefinition.NO_LIMIT),
                             or(ownSlowAfter, TaskDefinition.NO_LIMIT),
                             NodeConcurrency.find(beanName, beanClass, method, placeholders)),
-                    false,
                     offRole,
                     delivery,
                     group.isEmpty()
@@ -373,11 +372,7 @@ public final class TaskDefinitionFactory {
             }
         }
 
-        /**
-         * Returns the timings for a stored schedule, which the cluster keeps in the task store to run each scheduled
-         * time once. Returns none if the method fires only once or more than once per second; Spring's scheduler on the
-         * master then fires the task.
-         */
+        /** Returns the timings of the schedule, without the disabled ones. */
         private List<Timing> timings() {
             List<Timing> timings = new ArrayList<>();
             for (Scheduled schedule : schedules) {
@@ -387,7 +382,9 @@ public final class TaskDefinitionFactory {
                         resolveDuration(schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
                 Duration interval = rate != null ? rate : delay;
                 if (cron.isBlank() && (interval == null || interval.compareTo(Timing.SHORTEST) < 0)) {
-                    return List.of();
+                    throw invalid(
+                            "has @Scheduled without a cron expression or an interval of at least 1ms.",
+                            "Set cron, fixedRate or fixedDelay. To run a method once on each new master, remove @HaTask and annotate its bean with @MasterOnly.");
                 }
                 if (interval != null) {
                     timings.add(new Timing(null, null, rate, rate != null ? null : delay));

@@ -1217,29 +1217,6 @@ class ExecutionTest {
     }
 
     @Test
-    void aScheduledRunHasNoDeadlineAndRestartsWithoutRetry() {
-        Execution execution = execution(Tasks.of(Desk.class, "onlyFailures").asRun(), false, null);
-        Step.SendAttempt first = tried(execution.next());
-        assertThat(Duration.ofNanos(first.attempt().deadlineNanos() - nanos)).isEqualTo(TaskDefinition.NO_LIMIT);
-
-        execution.onOutcome(first.node(), DIED);
-
-        assertThat(tried(execution.next()).node()).isNotEqualTo(first.node());
-    }
-
-    @Test
-    void aScheduledRunRestartsWhenItsNestedCallLosesItsNode() {
-        Execution nested = execution("any", false, TaskDefinition.NO_LIMIT);
-        nested.onOutcome(tried(nested.next()).node(), DIED);
-        Throwable lost = ((Step.Throw) nested.next()).error();
-        Execution run = execution(Tasks.of(Desk.class, "any").asRun(), false, null);
-
-        run.onOutcome(tried(run.next()).node(), Outcome.Failed.of(new IllegalStateException(lost)));
-
-        assertThat(run.next()).isInstanceOf(Step.SendAttempt.class);
-    }
-
-    @Test
     void aTaskWithoutATimeoutGivesItsNestedCallsTheirOwn() {
         Step.SendAttempt nested =
                 tried(execution("any", false, TaskDefinition.NO_LIMIT).next());

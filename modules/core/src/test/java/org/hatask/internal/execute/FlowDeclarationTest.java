@@ -145,9 +145,9 @@ class FlowDeclarationTest {
         public void run() {}
     }
 
-    static class FastSchedule {
+    static class OneTimeSchedule {
         @HaTask(limit = @Limit(concurrency = 1))
-        @Scheduled(fixedRate = 100)
+        @Scheduled(initialDelay = 100)
         public void run() {}
     }
 
@@ -187,7 +187,7 @@ class FlowDeclarationTest {
         "PerKeyAlone, no concurrency and no rate, remove perKey",
         "OrderedInPairs, allows 2 for each key, remove perKey",
         "OrderedSchedule, is @Scheduled, concurrency = 1",
-        "FastSchedule, schedule is not stored, delivery = DURABLE",
+        "OneTimeSchedule, without a cron expression, @MasterOnly",
         "NameOnly, has no values, ha.limits.erp.concurrency",
         "Contradiction, different values for concurrency, only the name",
         "PerKeyContradiction, different values for per-key, only the name",

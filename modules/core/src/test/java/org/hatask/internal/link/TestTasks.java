@@ -100,7 +100,6 @@ final class TestTasks {
                     Duration.ofMinutes(1),
                     Duration.ofSeconds(1),
                     TaskDefinition.RunLimits.NONE,
-                    false,
                     OffRole.FORWARD,
                     Delivery.DIRECT,
                     new BalanceSettings(Balance.ROUND_ROBIN, BalanceSettings.NO_KEY),

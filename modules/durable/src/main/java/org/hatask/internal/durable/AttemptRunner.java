@@ -105,7 +105,7 @@ final class AttemptRunner {
     private final FirstError errors = new FirstError("the bookkeeping of a durable task");
 
     /**
-     * @param replacementStep returns the step to store instead of calling the method, or null; see {@link Schedules#replacementStep}
+     * @param replacementStep returns the step to store instead of calling the method, or null
      * @param batchResults reads the argument of a {@code then} task
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
      * @param onCapacity receives a task when it frees its slot, and again when its claim has ended, on any thread
@@ -245,8 +245,8 @@ final class AttemptRunner {
         long deadline = nanoTime.getAsLong() + timeout;
         Attempt attempt = new Attempt(
                 task,
-                TaskRuns.runId(record),
-                TaskRuns.runAttempt(record),
+                record.id(),
+                record.attempt(),
                 partition(task),
                 epoch,
                 deadline,
@@ -271,11 +271,9 @@ final class AttemptRunner {
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
-        // A scheduled run and a task that holds a limit are awaited until they end.
-        // Otherwise the next run or task could overlap a method that ignores its interrupt.
-        if (record.recurrence() == null
-                && !claimed.holdsLimit()
-                && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
+        // An exclusive task and a task that holds a limit are awaited until they end.
+        // Otherwise the next task could overlap a method that ignores its interrupt.
+        if (!record.isExclusive() && !claimed.holdsLimit() && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
             Timeouts.completeAfter(
                     awaited,
                     new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
@@ -361,8 +359,7 @@ final class AttemptRunner {
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
         String progress = claimed.removeProgress();
-        UnaryOperator<TaskRecord> change =
-                record -> Schedules.afterClaim(registry, claimed.task(), step.apply(withProgress(record, progress)));
+        UnaryOperator<TaskRecord> change = record -> step.apply(withProgress(record, progress));
         whenComplete(changeWriter.change(claimed, change), (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {

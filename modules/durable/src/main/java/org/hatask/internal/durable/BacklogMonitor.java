@@ -33,7 +33,6 @@ final class BacklogMonitor {
     private volatile Map<String, Long> waitingCountsByPausedName = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
     private volatile long tasksWithoutEncryptionKey;
-    private volatile Set<String> waitingNames = Set.of();
 
     /** A task name with one method signature. Versions of the application may have different signatures for one name. */
     private record TaskVariant(String task, String signature) {
@@ -65,11 +64,6 @@ final class BacklogMonitor {
         return unrunnable;
     }
 
-    /** Returns the names of all waiting tasks. */
-    Set<String> names() {
-        return waitingNames;
-    }
-
     /** Returns how many unfinished tasks this node has no encryption key for. */
     long withoutKey() {
         return tasksWithoutEncryptionKey;
@@ -81,11 +75,9 @@ final class BacklogMonitor {
         pausedNames = pausedInStore;
         List<WaitingTasks> waiting = store.waiting();
         waitingCountsByPausedName = waiting.stream()
-                .filter(variant ->
-                        pausedInStore.contains(variant.task()) && !TaskRuns.isDormantSignature(variant.signature()))
+                .filter(variant -> pausedInStore.contains(variant.task()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
-        waitingNames = waiting.stream().map(WaitingTasks::task).collect(Collectors.toSet());
         unrunnable = UnrunnableTasks.find(waiting, cluster.view().members());
         if (mastership.isHeld()) {
             activity.countBacklog(dueCounts(waiting));

@@ -16,7 +16,7 @@ import org.hatask.HaTasks;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.BatchRecord;
-import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -150,18 +150,9 @@ final class Batch {
                 : BatchIds.PREFIX + hash.substring(0, 24);
     }
 
-    /** Returns the id of the batch that the last attempt of a stored task starts. Each attempt of a schedule has its own id. */
-    static String idFor(TaskRecord parent) {
-        return Schedules.isSchedule(parent) ? idForRun(parent, parent.attempt()) : idFor(parent.id());
-    }
-
-    static String idForRun(TaskRecord schedule, int attempt) {
-        return idFor(schedule.id() + "#" + attempt);
-    }
-
-    /** Identifies a schedule by the name of its task and by its record, which is null for a run that Spring's scheduler starts. */
-    static String scheduleOf(String task, @Nullable TaskRecord run) {
-        return KeyHash.of(task + " " + (run != null && Schedules.isSchedule(run) ? run.key() : Schedules.KEY));
+    /** Identifies a schedule by the name of its task and by one of its runs. */
+    static String scheduleOf(String task, ScheduledRun run) {
+        return KeyHash.of(task + "\n" + run.scheduleId());
     }
 
     /** Creates a batch that is not stored yet. The caller sets the parent and the {@code then} task. */

@@ -75,9 +75,9 @@ final class BatchParents implements Children.Factory {
                 record == null ? null : record.id(),
                 record == null ? attempt.attempt() : record.attempt(),
                 incarnation(),
-                scheduledTime == null ? null : Batch.scheduleOf(task.name(), record),
+                record == null || record.schedule() == null ? null : Batch.scheduleOf(task.name(), record.schedule()),
                 scheduledTime);
-        String id = record == null ? Batch.idFor(attempt.taskId()) : Batch.idFor(record);
+        String id = Batch.idFor(attempt.taskId());
         BatchStaging staging = start(resumed.orElse(emptyPosition(id)), parent, task.then(), attempt::isCancelled);
         if (journal instanceof AttemptJournal stored) {
             stored.stageWith(staging);

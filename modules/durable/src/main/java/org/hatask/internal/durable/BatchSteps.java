@@ -100,7 +100,7 @@ final class BatchSteps {
             applyMarker(record, now);
             return false;
         }
-        if (record.checkAt().equals(Recurrence.NEVER)) {
+        if (record.checkAt().equals(StoredTimes.NEVER)) {
             return false; // The record is corrupt and was reported.
         }
         Batch batch = Batch.read(record).orElse(null);
@@ -114,7 +114,7 @@ final class BatchSteps {
                     BatchState.FAILED,
                     record.owner(),
                     record.createdAt(),
-                    Recurrence.NEVER,
+                    StoredTimes.NEVER,
                     record.details())));
             return false;
         }
@@ -260,13 +260,7 @@ final class BatchSteps {
                 .anyMatch(attempt -> attempt.number() == staging && attempt.end() == TaskAttempt.End.SUCCEEDED)) {
             return BatchState.RELEASING;
         }
-        return parent.state().isOpen() && isInRun(parent, batch) ? batch.state : BatchState.ABANDONED;
-    }
-
-    /** Returns false if the parent is a schedule that has left the run of this batch. */
-    private static boolean isInRun(TaskRecord parent, Batch batch) {
-        return parent.recurrence() == null
-                || batch.parent.attempt() > parent.attemptsBefore() && !parent.hasDormantSignature();
+        return parent.state().isOpen() ? batch.state : BatchState.ABANDONED;
     }
 
     private Optional<TaskRecord> summary(String taskId) {
@@ -539,9 +533,7 @@ final class BatchSteps {
             // A retry of the parent continues after its checkpoint, and keeps the children before the checkpoint.
             return Optional.ofNullable(batch.parent.taskId())
                     .flatMap(this::summary)
-                    .filter(parent -> parent.state() != TaskState.SUCCEEDED
-                            && parent.state() != TaskState.CANCELLED
-                            && isInRun(parent, batch))
+                    .filter(parent -> parent.state() != TaskState.SUCCEEDED && parent.state() != TaskState.CANCELLED)
                     .isPresent();
         }
         Optional<Batch> outer =

@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.BatchRecord;
-import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -77,7 +76,7 @@ public final class Batches {
         }
         if (task.attempt() > 0
                 && registry.find(task.task()).map(TaskDefinition::then).isPresent()) {
-            wake(Batch.idFor(task));
+            wake(Batch.idFor(task.id()));
         }
     }
 
@@ -90,12 +89,8 @@ public final class Batches {
         return new StoredBatchResult(then, argument, store, registry, codec);
     }
 
-    /**
-     * Returns whether an earlier run of a schedule has a batch that has not finished.
-     *
-     * @param run null for a run that Spring's scheduler starts
-     */
-    boolean hasUnfinishedRun(TaskDefinition task, @Nullable TaskRecord run) {
+    /** Returns whether an earlier run of a schedule has a batch that has not finished. */
+    private boolean hasUnfinishedRun(TaskDefinition task, ScheduledRun run) {
         return task.then() != null
                 && task.names().stream()
                         .flatMap(name -> store.countBatches(Batch.scheduleOf(name, run)).keySet().stream())
@@ -105,11 +100,12 @@ public final class Batches {
     /** Returns the change that postpones a claimed run until the batch of the previous run has finished; null if the run may start. */
     @Nullable
     UnaryOperator<TaskRecord> replacementStep(TaskRecord run) {
-        boolean waits = registry.find(run.task())
-                .filter(task ->
-                        task.then() != null && TaskRuns.scheduledTime(run).isPresent())
-                .filter(task -> TaskRuns.runAttempt(run) == 1 && hasUnfinishedRun(task, run))
-                .isPresent();
+        ScheduledRun schedule = run.schedule();
+        boolean waits = schedule != null
+                && run.attempt() == 1
+                && registry.find(run.task())
+                        .filter(task -> hasUnfinishedRun(task, schedule))
+                        .isPresent();
         return waits ? record -> Transitions.release(record, store.now().plus(BatchSteps.MIN_CHECK_INTERVAL)) : null;
     }
 
@@ -194,11 +190,9 @@ public final class Batches {
         return BatchIds.batchOf(BatchIds.child(id, 0)).isPresent();
     }
 
-    /** Returns the batch of which this stored task is the parent; for a schedule, the batch that its last attempt has started. */
+    /** Returns the batch of which this stored task is the parent. */
     public Optional<BatchStatus> findByParent(String taskId) {
-        return store.summaries(List.of(TaskRuns.taskIdOf(taskId))).stream()
-                .findFirst()
-                .flatMap(parent -> find(Batch.idFor(parent)));
+        return store.summaries(List.of(taskId)).stream().findFirst().flatMap(parent -> find(Batch.idFor(parent.id())));
     }
 
     /** Returns whether the task starts a batch in this node's version of the application. */
@@ -206,13 +200,9 @@ public final class Batches {
         return registry.find(task).map(TaskDefinition::then).isPresent();
     }
 
-    /** Returns the batch of each finished run of the schedule, newest first. An element is null if its run has no stored batch. */
-    public List<@Nullable BatchStatus> findByRuns(TaskRecord schedule) {
-        List<String> ids = schedule.attempts().stream()
-                .filter(attempt -> attempt.scheduledTime() != null)
-                .sorted(Comparator.comparingInt(TaskAttempt::number).reversed())
-                .map(attempt -> Batch.idForRun(schedule, attempt.number()))
-                .toList();
+    /** Returns the batch of each parent, in the same order. An element is null if its parent has no stored batch. */
+    public List<@Nullable BatchStatus> findByParents(List<String> taskIds) {
+        List<String> ids = taskIds.stream().map(Batch::idFor).toList();
         Map<String, BatchStatus> found = new HashMap<>();
         if (!ids.isEmpty()) {
             store.findBatches(ids)

@@ -153,9 +153,7 @@ final class ClaimedTask {
     /** Returns whether this claim has executed the last attempt of the record. */
     boolean isAttemptOf(TaskRecord other) {
         Attempt ownAttempt = attempt;
-        return ownAttempt != null
-                && ownAttempt.taskId().equals(TaskRuns.runId(other))
-                && ownAttempt.number() == TaskRuns.runAttempt(other);
+        return ownAttempt != null && ownAttempt.taskId().equals(other.id()) && ownAttempt.number() == other.attempt();
     }
 
     void markOutOfMemory() {

@@ -43,7 +43,7 @@ final class ClaimedTasks {
     private static final Duration PREFETCH_WINDOW = Duration.ofMillis(50);
 
     private final int concurrency;
-    private final Predicate<String> isScheduled;
+    private final Predicate<String> mayUseExtraSlot;
     private final Function<String, @Nullable NodeConcurrency> limits;
     private final TaskExecutor executor;
     private final FairShares slots;
@@ -63,11 +63,11 @@ final class ClaimedTasks {
     /** @param concurrency how many slots one task name gets while no other name has any */
     ClaimedTasks(
             int concurrency,
-            Predicate<String> isScheduled,
+            Predicate<String> mayUseExtraSlot,
             Function<String, @Nullable NodeConcurrency> limits,
             TaskExecutor executor) {
         this.limits = limits;
-        this.isScheduled = isScheduled;
+        this.mayUseExtraSlot = mayUseExtraSlot;
         this.concurrency = concurrency;
         this.executor = executor;
         this.slots = new FairShares(concurrency);
@@ -229,12 +229,12 @@ final class ClaimedTasks {
     /** Returns for how many more tasks of this name there is both a slot and a thread. */
     private int startableCount(String name) {
         int free = slots.available(name);
-        // One scheduled run may always start, even if long durable tasks hold all slots.
+        // One of these tasks may always start, even if long durable tasks hold all slots.
         boolean hasExtraSlot = free <= 0
-                && isScheduled.test(name)
+                && mayUseExtraSlot.test(name)
                 && tasks.stream()
-                        .noneMatch(claimed ->
-                                claimed.state().hasSlot() && claimed.task().hasStorableSchedule());
+                        .noneMatch(claimed -> claimed.state().hasSlot()
+                                && mayUseExtraSlot.test(claimed.task().name()));
         int startable = Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
         NodeConcurrency limit = limits.apply(name);
         return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));

@@ -186,7 +186,7 @@ public final class ClusterLimits {
     }
 
     /** Returns whether any member keeps the tasks of this name in order. */
-    boolean isOrdered(String task) {
+    public boolean isOrdered(String task) {
         return declared().stream()
                 .anyMatch(limit -> limit.ordered() && limit.tasks().contains(task));
     }
@@ -232,9 +232,7 @@ public final class ClusterLimits {
 
     private static long countClaimed(TaskCounts counts, String task) {
         Map<TaskState, Long> byState = counts.byTask().getOrDefault(task, Map.of());
-        return byState.getOrDefault(TaskState.LEASED, 0L)
-                + byState.getOrDefault(TaskState.RUNNING, 0L)
-                + counts.claimedSchedules().getOrDefault(task, 0L);
+        return byState.getOrDefault(TaskState.LEASED, 0L) + byState.getOrDefault(TaskState.RUNNING, 0L);
     }
 
     private static boolean disagrees(Node node, TaskLimit merged) {

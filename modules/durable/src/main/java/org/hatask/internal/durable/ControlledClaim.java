@@ -331,7 +331,7 @@ public final class ControlledClaim<E extends Exception> {
             }
             for (Visit visit : lanes) {
                 Candidate first = visit.tasks.get(0);
-                Candidate head = first.schedule() ? first : heads.getOrDefault(visit.lane.id(), first);
+                Candidate head = heads.getOrDefault(visit.lane.id(), first);
                 visit.locked.clear();
                 visit.blockedUntil = head.inLane() ? Lane.turnAt(head.dueAt()) : Lane.NEVER;
                 if (head.inLane()) {

@@ -18,6 +18,8 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.ScheduleRuntime;
+import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.Signal;
@@ -47,12 +49,10 @@ final class DurableRuntime {
     final TaskWorker worker;
     final ResultPoller results;
     final WaitingParents parents;
-    final Schedules schedules;
-    final DeclaredSchedules declaredSchedules;
+    final ScheduleRuntime schedules;
     final BacklogMonitor backlog;
     final ClusterLimits limits;
     final Batches batches;
-    final FailureHandlers handlers;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");
@@ -72,22 +72,24 @@ final class DurableRuntime {
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
         results = new ResultPoller(store, dependencies.callbacks(), System::nanoTime);
-        schedules = new Schedules(
-                store,
-                registry,
+        SchedulingNode node = new SchedulingNode(
                 cluster,
+                registry,
                 dependencies.codec(),
-                manager::nextId,
+                manager.declaredTasks(),
                 settings.lease(),
-                manager::change,
-                dependencies.events()::accept);
+                manager::nextId,
+                this::onChanged,
+                dependencies.events());
+        schedules = new ScheduleRuntime(
+                store, reservedStore, dependencies.coordination(), node, newScheduler(1), storeMonitor);
         batches = new Batches(store, dependencies, settings.retention(), this::announce, newScheduler(1), storeMonitor);
         Consumer<TaskRecord> onWritten = task -> {
             batches.onChanged(task);
             onResult(task);
-            manager.resolveEarlierRuns(task);
         };
-        handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId, this::announce);
+        FailureHandlers handlers =
+                new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId, this::announce);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         TaskWriter reservedHandlers = activity.counting(new FailureHandlers(
                 reservedStore, registry, cluster, dependencies.codec(), manager::nextId, this::announce));
@@ -130,10 +132,8 @@ final class DurableRuntime {
                 worker::wake,
                 limits::countsRunningTasks);
         backlog = new BacklogMonitor(store, cluster, dependencies.mastership(), activity);
-        declaredSchedules =
-                new DeclaredSchedules(store, registry, cluster, schedules, manager::change, dependencies.schedules());
         stuckBatches = new StuckBatchMonitor(batches);
-        longRuns = new LongRunDetector(store, registry, manager::unstoredRuns);
+        longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
         parents = new WaitingParents(
                 store, dependencies, limits, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
 
@@ -171,18 +171,13 @@ final class DurableRuntime {
         new PeriodicJob("save the activity", activity::tick, housekeeping, storeMonitor).scheduleEvery(CHECK_INTERVAL);
         new Housekeeper(store, activity.counting(handlers), worker.lease(), settings.retention(), System::nanoTime)
                 .start(housekeeping, storeMonitor);
-        new PeriodicJob(
-                        "detect long runs",
-                        () -> longRuns.check(cluster.view().self().id()),
-                        housekeeping,
-                        storeMonitor)
+        new PeriodicJob("detect long runs", longRuns::check, housekeeping, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);
 
         dependencies.executor().collectChildrenWith(batches.parents());
         batches.start();
 
-        new VersionMonitor(store, registry, cluster, declaredSchedules, backlog::names)
-                .start(newScheduler(1), storeMonitor);
+        schedules.start();
     }
 
     private ScheduledExecutorService newScheduler(int size) {
@@ -201,6 +196,7 @@ final class DurableRuntime {
 
     private void onResult(TaskRecord task) {
         results.notifyWaiters(task);
+        schedules.onChanged(task);
         worker.signalIfFinished(task);
     }
 

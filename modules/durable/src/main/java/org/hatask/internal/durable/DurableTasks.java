@@ -40,7 +40,6 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.CodecException;
-import org.hatask.internal.execute.ScheduledTimes;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.Durations;
@@ -92,14 +91,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments, @Nullable Instant scheduledTime) {
+    public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) {
         PreparedSubmission submission = new PreparedSubmission(new CheckedCall(
                 task, serializeArguments(task, arguments), task.flow().key(arguments)));
-        if (scheduledTime != null) {
-            // All nodes derive the same idempotency key from the scheduled time, so the store keeps one task per
-            // time.
-            submission.key = ScheduledTimes.append(Schedules.KEY, scheduledTime);
-        }
         if (!task.async() || staging() != null) {
             submission.submit();
             return task.async() ? resultOfUnreleasedChild(task.name()) : null;
@@ -119,16 +113,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public void recordFiring(TaskDefinition task, Instant scheduledTime, @Nullable Throwable error) {
-        manager.recordUnstoredRun(task, scheduledTime, error);
-    }
-
-    @Override
-    public boolean isScheduled(TaskDefinition task) {
-        return task.hasStorableSchedule() && manager.hasStore();
-    }
-
-    @Override
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
         return new PreparedSubmission(checkCall(task, arguments));
     }
@@ -139,7 +123,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
      * @param arguments the serialized arguments
      * @param taskKey the text of the {@link org.hatask.TaskKey} argument; null if the task has no key
      */
-    record CheckedCall(
+    public record CheckedCall(
             TaskDefinition task, String arguments, @Nullable String taskKey) {}
 
     /**
@@ -179,7 +163,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     /** Works like {@link #checkCall}, for a call that a schedule will make. */
-    CheckedCall checkScheduledCall(String task, @Nullable Object[] arguments) {
+    public CheckedCall checkScheduledCall(String task, @Nullable Object[] arguments) {
         requireArgument(task, "name of the task");
         registry.get().find(task).ifPresent(submissionCheck::requireSchedulable);
         return checkCall(task, arguments);
@@ -187,7 +171,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     /** Rejects null. The application may be compiled without a null checker. */
     @SuppressWarnings("ConstantValue")
-    static void requireArgument(Object value, String description) {
+    public static void requireArgument(Object value, String description) {
         if (value == null) {
             throw new IllegalArgumentException("The " + description + " must not be null.");
         }
@@ -241,10 +225,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             if (newKey.isEmpty() || newKey.length() > MAX_KEY_LENGTH) {
                 throw new IllegalArgumentException("An idempotency key must have 1 to " + MAX_KEY_LENGTH
                         + " characters, not " + newKey.length() + ".");
-            }
-            if (newKey.startsWith(Schedules.KEY)) {
-                throw new IllegalArgumentException("An idempotency key must not start with " + Schedules.KEY
-                        + ", because this prefix is reserved for schedules.");
             }
             key = newKey;
             return this;
@@ -423,7 +403,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     /** Throws if the task is too large, while the transaction can still be rolled back. */
-    private static void requireFit(TaskStore store, TaskRecord record) {
+    public static void requireFit(TaskStore store, TaskRecord record) {
         if (!store.fits(record)) {
             throw new TaskStoreException(
                     "The arguments of task " + record.task() + " are too large for the task store: "
@@ -498,13 +478,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                 new IllegalStateException(
                         "The result of task " + child + " is not available here, because"
                                 + " the children of a batch start only after their parent has finished. Read the result from the BatchResult."));
-    }
-
-    @Override
-    public boolean hasUnfinishedBatch(TaskDefinition task) {
-        return manager.batchesIfRunning()
-                .filter(batches -> batches.hasUnfinishedRun(task, null))
-                .isPresent();
     }
 
     @Override

@@ -1,8 +1,6 @@
 package org.hatask.internal.durable;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -14,24 +12,20 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.FailedTask;
 import org.hatask.TaskContext;
-import org.hatask.TaskException;
 import org.hatask.TaskState;
-import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Submits the failure handlers of tasks and scheduled runs. The store inserts a handler in the transaction that writes the failure, and
+ * Submits the failure handlers of tasks. The store inserts a handler in the transaction that writes the failure, and
  * only if that write passes its version check. Each failure therefore has exactly one handler. Thread-safe.
  *
  * @param ids supplies new task ids
@@ -89,21 +83,15 @@ record FailureHandlers(
         return replaced;
     }
 
-    /** Returns whether the change fails or parks a task, or ends the run of a schedule in one of these ways. */
+    /** Returns whether the change fails or parks a task. */
     static boolean isNewFailure(TaskRecord before, TaskRecord after) {
         if (after.failure() == null || after.failedAt() == null) {
             return false;
         }
-        // Two failures may have the same time, so the state and the count of a schedule are compared too.
+        // Two failures may have the same time, so the state is compared too.
         return !after.failedAt().equals(before.failedAt())
                 || (after.state() == TaskState.FAILED || after.state() == TaskState.PARKED)
-                        && after.state() != before.state()
-                || failedRuns(after) > failedRuns(before);
-    }
-
-    private static long failedRuns(TaskRecord task) {
-        Recurrence schedule = Recurrence.ofNullable(task);
-        return schedule == null ? 0 : schedule.totals().failed();
+                        && after.state() != before.state();
     }
 
     /** Prefers a task's own handler to a default handler, and then the declaration of this node to that of the submitting node. */
@@ -123,68 +111,19 @@ record FailureHandlers(
                 .findFirst();
     }
 
-    /** Reads the run from the record before the failure, because a schedule has advanced to its next time afterwards. */
     private static FailureSnapshot snapshot(TaskRecord run, TaskRecord failed) {
-        boolean isScheduled = String.valueOf(run.key()).startsWith(Schedules.KEY);
-        int attempts = failed.attempt() - (isScheduled ? run.attemptsBefore() : 0);
+        int attempts = failed.attempt();
         return new FailureSnapshot(
-                TaskRuns.runId(run),
+                run.id(),
                 run.task(),
                 run.signature(),
-                isScheduled ? null : run.key(),
+                run.key(),
                 RecordedCall.of(run).arguments(),
                 Objects.requireNonNull(failed.failure()),
                 attempts,
                 attempts == 0 ? null : failed.lastNode(),
                 TaskRuns.scheduledTime(run).orElse(null),
                 Objects.requireNonNull(failed.failedAt()));
-    }
-
-    /** Submits the handler of a run that Spring's scheduler has started. Such a run has no record, so nothing else is written. */
-    void submitForUnstoredRun(TaskDefinition task, Instant scheduledTime, Throwable error) {
-        try {
-            HandlerReference.of(registry, task).ifPresent(handler -> {
-                store.submit(List.of(record(handler, "", snapshot(task, scheduledTime, error))));
-                announce.accept(handler.task());
-            });
-        } catch (RuntimeException e) {
-            log.error(
-                    "The failure handler of the run of task {} for {} could not be submitted, and may not run. Handle the failure by hand",
-                    task,
-                    scheduledTime,
-                    e);
-        }
-    }
-
-    private FailureSnapshot snapshot(TaskDefinition task, Instant scheduledTime, Throwable error) {
-        // The exception of a nested call names another task, and counts as thrown by this one.
-        TaskException call = error instanceof TaskException e && e.taskName().equals(task.name()) ? e : null;
-        TaskFailure.Kind kind = call == null
-                ? TaskFailure.Kind.THREW
-                : call instanceof TaskTimeoutException
-                        ? TaskFailure.Kind.TIMED_OUT
-                        : switch (call.outcome()) {
-                            case RAN -> TaskFailure.Kind.THREW;
-                            case MAY_HAVE_RUN -> TaskFailure.Kind.OUTCOME_UNKNOWN;
-                            case NOT_RUN -> TaskFailure.Kind.UNRUNNABLE;
-                        };
-        String exception =
-                kind == TaskFailure.Kind.THREW ? text(codec.writeErrorForStore(task, Outcome.Failed.of(error))) : null;
-        return new FailureSnapshot(
-                task.name() + "@" + scheduledTime,
-                task.name(),
-                task.signature(),
-                null,
-                text(codec.writeArguments(task, new Object[0])),
-                new TaskFailure(kind, error.toString(), exception),
-                1,
-                call == null ? null : call.nodeId(),
-                scheduledTime,
-                store.now());
-    }
-
-    private static String text(byte[] json) {
-        return new String(json, StandardCharsets.UTF_8);
     }
 
     /** Creates the record of a handler, with as much of the snapshot as fits into the store. */

@@ -29,9 +29,9 @@ final class FailureLog {
         }
         String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
         if (FailureHandlers.isNewFailure(before, after)) {
-            String line = Recurrence.ofNullable(before) != null
-                    ? "Scheduled run " + TaskRuns.runId(before) + " of task " + before.task() + ", planned for "
-                            + Recurrence.of(before).scheduledTime() + ", failed and is not repeated: " + error
+            String line = before.schedule() != null
+                    ? "Scheduled run " + before.id() + " of task " + before.task() + ", planned for "
+                            + before.schedule().scheduledFor() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
             try {
@@ -44,9 +44,9 @@ final class FailureLog {
         } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
             log.warn(
                     "Attempt {} of task {} {} failed and is retried at {}: {}",
-                    TaskRuns.runAttempt(before),
+                    before.attempt(),
                     before.task(),
-                    TaskRuns.runId(before),
+                    before.id(),
                     after.dueAt(),
                     error);
         }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isDefault whether the handler is {@code ha.durable.on-failure}
  */
-record HandlerReference(boolean isDefault, int maxAttempts, int priority, String task) {
+public record HandlerReference(boolean isDefault, int maxAttempts, int priority, String task) {
 
     private static final Pattern TEXT =
             Pattern.compile("(default|own) ([1-9]\\d{0,8}) (-?(?:\\d{1,3}|1000)) (.{1,255})");
@@ -35,7 +35,7 @@ record HandlerReference(boolean isDefault, int maxAttempts, int priority, String
     }
 
     /** Returns the value of {@link TaskRecord#onFailure} for a task of this node. */
-    static @Nullable String describe(TaskRegistry registry, TaskDefinition task) {
+    public static @Nullable String describe(TaskRegistry registry, TaskDefinition task) {
         return of(registry, task)
                 .map(handler -> (handler.isDefault ? "default " : "own ") + handler.maxAttempts + " " + handler.priority
                         + " " + handler.task)

@@ -32,7 +32,6 @@ public interface LaneStorage<E extends Exception> {
             boolean inLane,
             long dueAt,
             long position,
-            boolean schedule,
             @Nullable String predecessor,
             boolean claimable) {}
 
@@ -59,7 +58,7 @@ public interface LaneStorage<E extends Exception> {
 
     /**
      * Returns candidates for the <em>head</em> of each selection, which is the task with the lowest position among those that are open,
-     * PARKED, unreadable, or FAILED and unresolved. A schedule is never the head, because it never finishes.
+     * PARKED, unreadable, or FAILED and unresolved.
      */
     List<List<Candidate>> heads(List<Selection> selections) throws E;
 

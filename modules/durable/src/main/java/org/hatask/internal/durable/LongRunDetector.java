@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +36,7 @@ public final class LongRunDetector {
 
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final Supplier<List<TaskExecutor.AttemptSummary>> unstoredRuns;
+    private final Function<TaskRecord, List<Duration>> earlierRuns;
     private volatile List<LongRun> longRuns = List.of();
 
     /** The end of the previous page; null if that was the last page. */
@@ -53,11 +52,11 @@ public final class LongRunDetector {
      */
     public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
 
-    /** @param unstoredRuns supplies the scheduled runs on this node that have no record, because Spring's scheduler has started them */
-    LongRunDetector(TaskStore store, TaskRegistry registry, Supplier<List<TaskExecutor.AttemptSummary>> unstoredRuns) {
+    /** @param earlierRuns returns the durations of earlier runs of the same work, which may be older than the retention of tasks */
+    LongRunDetector(TaskStore store, TaskRegistry registry, Function<TaskRecord, List<Duration>> earlierRuns) {
+        this.earlierRuns = earlierRuns;
         this.store = store;
         this.registry = registry;
-        this.unstoredRuns = unstoredRuns;
     }
 
     /** Returns the result of the last check, at most one run for each task. */
@@ -65,7 +64,7 @@ public final class LongRunDetector {
         return longRuns;
     }
 
-    void check(String nodeId) {
+    void check() {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
         Map<String, List<TaskRecord>> historyByName = new HashMap<>();
@@ -73,29 +72,26 @@ public final class LongRunDetector {
             registry.find(run.task()).ifPresent(task -> {
                 boolean isBelowMinimum =
                         TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
-                Duration expected = threshold(task, isBelowMinimum ? List.of() : history(run, historyByName));
+                Duration expected = isBelowMinimum
+                        ? threshold(task, List.of(), List.of())
+                        : threshold(task, history(run, historyByName), earlierRuns.apply(run));
                 runs.add(new LongRun(
                         run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
             });
         }
         longRunIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
-        for (TaskExecutor.AttemptSummary run : unstoredRuns.get()) {
-            registry.find(run.task())
-                    .ifPresent(task -> runs.add(new LongRun(
-                            run.task(), run.taskId(), nodeId, now.minus(run.age()), threshold(task, List.of()))));
-        }
         longRuns = oldestLongRuns(runs, now);
     }
 
     /** Returns the records that hold the recent attempts of the same task. */
     private List<TaskRecord> history(TaskRecord run, Map<String, List<TaskRecord>> cache) {
         TaskQuery recent = new TaskQuery(run.task(), Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS);
-        return run.recurrence() != null ? List.of(run) : cache.computeIfAbsent(run.task(), name -> store.list(recent));
+        return cache.computeIfAbsent(run.task(), name -> store.list(recent));
     }
 
     private List<TaskRecord> readNextRuns() {
-        List<TaskRecord> runs = new ArrayList<>(
-                store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, true, pageEnd, TaskQuery.MAX)));
+        List<TaskRecord> runs =
+                new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), pageEnd, TaskQuery.MAX)));
         pageEnd = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
         if (!longRunIds.isEmpty()) {
             runs.addAll(store.summaries(longRunIds));
@@ -113,12 +109,12 @@ public final class LongRunDetector {
         return List.copyOf(oldest.values());
     }
 
-    private static Duration threshold(TaskDefinition task, List<TaskRecord> history) {
+    private static Duration threshold(TaskDefinition task, List<TaskRecord> history, List<Duration> earlier) {
         TaskDefinition.RunLimits limits = task.runLimits();
         if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
             return limits.slowAfter();
         }
-        List<Duration> durations = new ArrayList<>();
+        List<Duration> durations = new ArrayList<>(earlier);
         for (TaskRecord record : history) {
             boolean followsUnfinishedAttempt = false;
             for (TaskAttempt attempt : record.attempts()) {

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Runs an action periodically, and also on request. A failed action runs again in the next period, and only the first failure in a series
  * is logged. An outage of the whole store is not logged here, because {@link TaskStoreMonitor} logs the outage. Thread-safe.
  */
-final class PeriodicJob {
+public final class PeriodicJob {
 
     private static final Logger log = LoggerFactory.getLogger(PeriodicJob.class);
     private static final int NOT_FAILING = -1;
@@ -36,14 +36,15 @@ final class PeriodicJob {
      * @param purpose names the job in the log, such as "claim due tasks"
      * @param scheduler a {@link GuardedScheduler}, which logs an {@link Error} and keeps the action scheduled
      */
-    PeriodicJob(String purpose, Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
+    public PeriodicJob(
+            String purpose, Runnable action, ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
         this.purpose = purpose;
         this.action = action;
         this.scheduler = scheduler;
         this.storeMonitor = storeMonitor;
     }
 
-    void scheduleEvery(Duration interval) {
+    public void scheduleEvery(Duration interval) {
         scheduler.scheduleWithFixedDelay(this::run, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -64,7 +65,7 @@ final class PeriodicJob {
     }
 
     /** Requests an additional run. Requests that arrive before that run starts are merged into one. */
-    void runSoon() {
+    public void runSoon() {
         Runnable task = () -> {
             runRequested.set(false);
             run();

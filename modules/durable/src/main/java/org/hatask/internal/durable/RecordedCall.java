@@ -12,11 +12,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 record RecordedCall(String context, String arguments) {
 
     static RecordedCall of(TaskRecord record) {
-        // The arguments of a schedule can change, so they are stored in its recurrence.
-        return parse(
-                record.recurrence() == null
-                        ? record.arguments()
-                        : record.recurrence().arguments());
+        return parse(record.arguments());
     }
 
     static RecordedCall parse(String text) {

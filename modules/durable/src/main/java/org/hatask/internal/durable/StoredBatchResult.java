@@ -226,13 +226,18 @@ final class StoredBatchResult implements BatchResult {
             List<TaskRecord> children = store.find(IntStream.range(nextIndex, end)
                     .mapToObj(i -> BatchIds.child(id(), i))
                     .toList());
-            Map<String, Batch> inner = Batch.findAll(
-                            store, children.stream().map(Batch::idFor).toList())
-                    .stream()
-                    .collect(Collectors.toMap(Batch::id, batch -> batch));
+            Map<String, Batch> inner =
+                    Batch.findAll(
+                                    store,
+                                    children.stream()
+                                            .map(TaskRecord::id)
+                                            .map(Batch::idFor)
+                                            .toList())
+                            .stream()
+                            .collect(Collectors.toMap(Batch::id, batch -> batch));
             nextIndex = end;
             children.stream().sorted(Comparator.comparing(TaskRecord::id)).forEach(child -> {
-                ChildOutcome outcome = outcomeOf(child, child, inner.get(Batch.idFor(child)));
+                ChildOutcome outcome = outcomeOf(child, child, inner.get(Batch.idFor(child.id())));
                 String result = outcome.last().result();
                 largest = Math.max(largest, child.arguments().length() + (result == null ? 0 : result.length()));
                 found++;
@@ -251,7 +256,7 @@ final class StoredBatchResult implements BatchResult {
         }
         return store.find(List.of(inner.thenId())).stream()
                 .map(next -> outcomeOf(
-                        child, next, Batch.find(store, Batch.idFor(next)).orElse(null)))
+                        child, next, Batch.find(store, Batch.idFor(next.id())).orElse(null)))
                 .findFirst()
                 .orElse(new ChildOutcome(child, TaskState.FAILED, last));
     }

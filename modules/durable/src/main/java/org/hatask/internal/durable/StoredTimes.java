@@ -4,7 +4,10 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /** Restricts instants to the range and precision that every database supports. */
-final class StoredTimes {
+public final class StoredTimes {
+
+    /** The time of work that is never due. */
+    public static final Instant NEVER = Instant.parse("9999-01-01T00:00:00Z");
 
     private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T23:59:59.999Z");
 
@@ -15,7 +18,7 @@ final class StoredTimes {
      *
      * @throws IllegalArgumentException if the time is before 1970 or after 9999, because arithmetic with such a time could overflow
      */
-    static Instant normalize(Instant time) {
+    public static Instant normalize(Instant time) {
         if (time.isBefore(Instant.EPOCH) || time.isAfter(MAX_INSTANT)) {
             throw new IllegalArgumentException("The time " + time + " is not between 1970 and 9999");
         }

@@ -9,12 +9,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.deser.std.StdDelegatingDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
-import com.fasterxml.jackson.databind.util.StdConverter;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +18,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.NodeLoss;
-import org.hatask.internal.durable.model.StoredRecurrence;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -41,9 +35,6 @@ public final class TaskJson {
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
             .addMixIn(TaskRecord.class, WithoutDefaultFlow.class)
-            .addModule(new SimpleModule()
-                    .addSerializer(StoredRecurrence.class, new StdDelegatingSerializer(new FromStoredRecurrence()))
-                    .addDeserializer(StoredRecurrence.class, new StdDelegatingDeserializer<>(new ToStoredRecurrence())))
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -54,24 +45,6 @@ public final class TaskJson {
     private static final TypeReference<TaskRecord> RECORD = new TypeReference<>() {};
     private static final TypeReference<List<CompactAttempt>> ATTEMPTS = new TypeReference<>() {};
     private static final TypeReference<TaskFailure> FAILURE = new TypeReference<>() {};
-
-    private static final TypeReference<Recurrence> RECURRENCE = new TypeReference<>() {};
-
-    /** Makes a recurrence a nested object in the JSON of a record. */
-    private static final class FromStoredRecurrence extends StdConverter<StoredRecurrence, Recurrence> {
-        @Override
-        public Recurrence convert(StoredRecurrence stored) {
-            return readRecurrence(stored).orElseThrow();
-        }
-    }
-
-    /** Validates a recurrence when its record is read, so that a store can mark the record as corrupt and skip it. */
-    private static final class ToStoredRecurrence extends StdConverter<Recurrence, StoredRecurrence> {
-        @Override
-        public StoredRecurrence convert(Recurrence recurrence) {
-            return recurrence.toStored();
-        }
-    }
 
     /** Omits {@link TaskFlow#NONE} from the JSON of a record. */
     private interface WithoutDefaultFlow {
@@ -104,8 +77,7 @@ public final class TaskJson {
         "error",
         "onNodeLoss",
         "excused",
-        "traceId",
-        "scheduledTime"
+        "traceId"
     })
     private record CompactAttempt(
             int number,
@@ -117,13 +89,11 @@ public final class TaskJson {
             @Nullable String error,
             NodeLoss onNodeLoss,
             boolean excused,
-            @Nullable String traceId,
-            @Nullable Long scheduledTime) {
+            @Nullable String traceId) {
 
-        /** Returns the elements of the array, without the last two if both are null, as in most attempts. */
+        /** Returns the elements of the array, without the last one if it is null, as in most attempts. */
         static List<@Nullable Object> elementsOf(TaskAttempt attempt) {
             Instant endedAt = attempt.endedAt();
-            Instant scheduledTime = attempt.scheduledTime();
             List<@Nullable Object> elements = Arrays.<@Nullable Object>asList(
                     attempt.number(),
                     attempt.nodeId(),
@@ -134,11 +104,8 @@ public final class TaskJson {
                     attempt.error(),
                     attempt.onNodeLoss(),
                     attempt.excused(),
-                    attempt.traceId(),
-                    scheduledTime == null ? null : scheduledTime.toEpochMilli());
-            return attempt.traceId() == null && scheduledTime == null
-                    ? elements.subList(0, elements.size() - 2)
-                    : elements;
+                    attempt.traceId());
+            return attempt.traceId() == null ? elements.subList(0, elements.size() - 1) : elements;
         }
 
         TaskAttempt toAttempt() {
@@ -152,8 +119,7 @@ public final class TaskJson {
                     error,
                     onNodeLoss,
                     excused,
-                    traceId,
-                    scheduledTime == null ? null : Instant.ofEpochMilli(scheduledTime));
+                    traceId);
         }
     }
 
@@ -207,21 +173,6 @@ public final class TaskJson {
         return read(json, FAILURE);
     }
 
-    public static String writeRecurrence(Recurrence recurrence) {
-        // The arguments go last, so that a store can read the rest from a prefix.
-        ObjectNode json = JSON.valueToTree(recurrence);
-        json.set("arguments", json.remove("arguments"));
-        return toJson(json);
-    }
-
-    /**
-     * Turns a prefix of a written recurrence into the JSON of that recurrence with empty arguments. For a list of tasks, a store reads
-     * only the first characters of a large value.
-     */
-    public static String recurrenceWithoutArguments(String prefix) {
-        return cutAt(prefix, ",\"arguments\":\"", ",\"arguments\":\"\"}");
-    }
-
     /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
     public static String failureWithoutError(String prefix) {
         return cutAt(prefix, ",\"error\":\"", "}");
@@ -233,24 +184,7 @@ public final class TaskJson {
         return start < 0 ? json : json.substring(0, start) + end;
     }
 
-    /** Reads a recurrence. Returns empty if the JSON is invalid. */
-    public static Optional<Recurrence> readRecurrence(String json) {
-        return read(json, RECURRENCE);
-    }
-
-    /** Writes a recurrence without its arguments. */
-    static String writeRule(Recurrence recurrence) {
-        return toJson(JSON.<ObjectNode>valueToTree(recurrence).without("arguments"));
-    }
-
-    static Optional<Recurrence> readRecurrence(StoredRecurrence stored) {
-        String rule = stored.rule();
-        return rule.startsWith("{")
-                ? readRecurrence("{\"arguments\":" + toJson(stored.arguments()) + "," + rule.substring(1))
-                : Optional.empty();
-    }
-
-    static String toJson(Object value) {
+    public static String toJson(Object value) {
         try {
             return JSON.writeValueAsString(value);
         } catch (JsonProcessingException e) {
@@ -259,7 +193,7 @@ public final class TaskJson {
     }
 
     /** Reads a value of a class that is not generic. Returns empty if the JSON is invalid. */
-    static <T> Optional<T> read(String json, Class<T> type) {
+    public static <T> Optional<T> read(String json, Class<T> type) {
         return read(json, JSON.constructType(type));
     }
 

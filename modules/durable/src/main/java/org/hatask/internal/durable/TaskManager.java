@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -20,11 +21,14 @@ import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Store;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.CoordinatedScheduler;
+import org.hatask.internal.durable.schedule.Schedules;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
@@ -55,6 +59,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     private final FailureCache failures = new FailureCache();
     private volatile Optional<DurableRuntime> runtime = Optional.empty();
 
+    /** Runs the schedules in place of the runtime if this node has no task store. */
+    private volatile Optional<CoordinatedScheduler> coordinated = Optional.empty();
+
+    private volatile Duration clockOffset = Duration.ZERO;
+
     /**
      * The components of the engine that durable tasks use.
      *
@@ -66,6 +75,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     public record DurableDependencies(
             ClusterState cluster,
+            Store coordination,
             Mastership mastership,
             TaskExecutor executor,
             LinkTransport links,
@@ -95,10 +105,19 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     public void start() {
         if (!hasStore()) {
             TaskStoreCheck.checkWithoutStore(registry());
+            startWithoutStore();
         } else if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isStored)) {
             DurableRuntime created = new DurableRuntime(this, dependencies, workerSettings.get());
             runtime = Optional.of(created);
             created.worker.start();
+        }
+    }
+
+    private void startWithoutStore() {
+        if (coordinated.isEmpty() && !declaredTasks().isEmpty()) {
+            coordinated = Optional.of(new CoordinatedScheduler(
+                    declaredTasks(), dependencies, () -> Instant.now().plus(clockOffset)));
+            coordinated.ifPresent(CoordinatedScheduler::start);
         }
     }
 
@@ -111,23 +130,16 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return dependencies.registry().get();
     }
 
-    /**
-     * Returns the running scheduled tasks of this node that have no record. Spring's scheduler starts such runs if the store is not shared.
-     */
-    List<TaskExecutor.AttemptSummary> unstoredRuns() {
-        if (storesSchedules()) {
-            return List.of();
-        }
-        return dependencies.executor().running().stream()
-                .filter(run -> registry()
-                        .find(run.task())
-                        .filter(task -> task.scheduled() && !task.isDurable())
-                        .isPresent())
+    /** Returns the tasks whose schedules this node declares. */
+    List<TaskDefinition> declaredTasks() {
+        return registry().all().stream()
+                .filter(task -> dependencies.schedules() && task.hasSchedule())
                 .toList();
     }
 
-    private boolean storesSchedules() {
-        return dependencies.schedules() && hasStore();
+    /** Sets the time of the schedules without a task store ahead of this node's clock. The test kit does this to move the clock. */
+    public void setClockOffset(Duration offset) {
+        clockOffset = offset;
     }
 
     /**
@@ -135,7 +147,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * there is nothing to store.
      */
     public boolean hasStoredSchedules() {
-        return runtime.map(current -> !storesSchedules() || current.declaredSchedules.hasReconciled())
+        return runtime.map(current -> current.schedules.hasDeclared())
+                .or(() -> coordinated.map(CoordinatedScheduler::hasDeclared))
                 .orElse(true);
     }
 
@@ -158,6 +171,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     public void onEngineFailure() {
         runtime.ifPresent(current -> current.worker.onEngineFailure());
+        coordinated.ifPresent(CoordinatedScheduler::abandon);
     }
 
     @Override
@@ -171,6 +185,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     public void finish() {
         runtime.ifPresent(DurableRuntime::finish);
+        coordinated.ifPresent(CoordinatedScheduler::close);
     }
 
     /** Finishes the claimed tasks and stops all threads. */
@@ -179,6 +194,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         Optional<DurableRuntime> last = runtime;
         runtime = Optional.empty();
         last.ifPresent(DurableRuntime::close);
+        coordinated.ifPresent(CoordinatedScheduler::abandon);
     }
 
     /** Returns false if {@code ha.task-store.type} is {@code none}. */
@@ -215,6 +231,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Reassigns the tasks of a process that has died, even if the process is still listed as a member. Does not block. */
     public void onProcessDied(String incarnation) {
         runtime.ifPresent(current -> current.onProcessDied(incarnation));
+        coordinated.ifPresent(scheduler -> scheduler.onProcessDied(incarnation));
     }
 
     /** Returns a future that completes when the task has finished. See {@link ResultPoller#register}. */
@@ -243,7 +260,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         }
     }
 
-    /** Returns whether a task of this node is {@code @Scheduled}, whether or not its schedule is stored. */
+    /** Returns whether a task of this node is {@code @Scheduled}, with or without a task store. */
     public boolean hasScheduledTasks() {
         return registry().all().stream().anyMatch(TaskDefinition::scheduled);
     }
@@ -256,7 +273,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * @throws HaException if the manager is not running
      */
     public Schedules schedules() {
-        return runtime.orElseThrow(() -> new HaException(notRunningReason())).schedules;
+        return runtime.orElseThrow(() -> new HaException(notRunningReason()))
+                .schedules
+                .schedules();
     }
 
     /**
@@ -285,17 +304,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * Cancels the task.
      *
      * @return the changed task; empty if the task does not exist, or has finished and has no unresolved failure
-     * @throws IllegalStateException if the id belongs to a schedule
      */
     public Optional<TaskRecord> cancel(String taskId) {
-        return change(taskId, task -> {
-            if (task.belongsToSchedule()) {
-                throw new IllegalStateException(
-                        "Nothing was cancelled, because " + task.id() + " is a schedule of task " + task.task()
-                                + ". Pause or remove the schedule, or cancel its current run at /actuator/ha/schedules.");
-            }
-            return Transitions.cancel(task, store().now());
-        });
+        return change(taskId, task -> Transitions.cancel(task, store().now()));
     }
 
     /** See {@link Batches#explainUnreleased}. */
@@ -362,7 +373,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns the unresolved failures of the last refresh, without reading the store. */
     public List<TaskFailures> failures() {
-        return failures.failures();
+        return coordinated.map(CoordinatedScheduler::failures).orElseGet(failures::failures);
     }
 
     /** Returns the halted keys of the last refresh, without reading the store. */
@@ -375,36 +386,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                 store(), runtime.map(current -> current.limits.orderedNames()).orElse(List.of()));
     }
 
-    /** Records the outcome of a run that Spring's scheduler started. A null error means success, and resolves an earlier failure. */
-    void recordUnstoredRun(TaskDefinition task, Instant scheduledTime, @Nullable Throwable error) {
-        failures.recordOutcome(task.name(), error);
-        // Each run of a durable task is stored, and gets its handler with its final state.
-        if (error != null && !task.isDurable()) {
-            runtime.ifPresent(current -> current.handlers.submitForUnstoredRun(task, scheduledTime, error));
-        }
-    }
-
     /**
-     * Resolves the failures of earlier runs after a successful run. This is needed for a durable {@code @Scheduled} task without a stored
-     * schedule, because each of its runs is a separate task.
-     */
-    void resolveEarlierRuns(TaskRecord finishedRun) {
-        if (finishedRun.state() != TaskState.SUCCEEDED
-                || TaskRuns.scheduledTime(finishedRun).isEmpty()) {
-            return;
-        }
-        if (failures().stream().anyMatch(failed -> failed.task().equals(finishedRun.task()))) {
-            dependencies.callbacks().execute(() -> store().failedRuns(TaskFailures.CAP).stream()
-                    .filter(run -> run.task().equals(finishedRun.task())
-                            && !run.failedAt().isAfter(TaskRuns.startedAt(finishedRun)))
-                    .filter(run ->
-                            summary(run.id()).flatMap(TaskRuns::scheduledTime).isPresent())
-                    .forEach(run -> change(run.id(), Transitions::dismissFailure)));
-        }
-    }
-
-    /**
-     * Dismisses the unresolved failure of one task or schedule.
+     * Dismisses the unresolved failure of one task.
      *
      * @return the changed task; empty if the task does not exist, has no unresolved failure, or {@linkplain #haltsKey halts its key}
      */
@@ -434,21 +417,19 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return Transitions.dismissFailure(task);
     }
 
-    /** Dismisses the failures of all schedules of this name, stored or not, and returns their number. */
+    /** Dismisses the failures of all schedules of this name, and returns their number. */
     public int dismissSchedules(String task) {
-        int dismissed = failures.recordOutcome(task, null) ? 1 : 0;
-        if (isRunning()) {
-            for (TaskRecord schedule : schedules().failedRecords(task)) {
-                dismissed += change(schedule.id(), Transitions::dismissFailure).isPresent() ? 1 : 0;
-            }
-            refreshFailures();
+        if (!isRunning()) {
+            return coordinated.filter(scheduler -> scheduler.dismiss(task)).isPresent() ? 1 : 0;
         }
+        int dismissed = schedules().dismissAll(task);
+        refreshFailures();
         return dismissed;
     }
 
     /** Returns the task with this id. */
     public Optional<TaskRecord> find(String taskId) {
-        return store().find(List.of(TaskRuns.taskIdOf(taskId))).stream().findFirst();
+        return store().find(List.of(taskId)).stream().findFirst();
     }
 
     /** Returns the task of this name with this idempotency key. */
@@ -469,7 +450,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns the {@linkplain TaskRecord#summary summary} of the task with this id. */
     public Optional<TaskRecord> summary(String taskId) {
-        return store().summaries(List.of(TaskRuns.taskIdOf(taskId))).stream().findFirst();
+        return store().summaries(List.of(taskId)).stream().findFirst();
     }
 
     /** Returns the queue through which the endpoint, the console and the metrics of this node read the store. */
@@ -483,15 +464,10 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
             return store().list(query);
         }
         return namesOf(task).stream()
-                .flatMap(name -> store()
-                        .list(new TaskQuery(
-                                name,
-                                query.states(),
-                                query.key(),
-                                query.withSchedules(),
-                                query.after(),
-                                query.atMost()))
-                        .stream())
+                .flatMap(name ->
+                        store()
+                                .list(new TaskQuery(name, query.states(), query.key(), query.after(), query.atMost()))
+                                .stream())
                 .sorted(Comparator.comparing(TaskRecord::submittedAt)
                         .thenComparing(TaskRecord::id)
                         .reversed())
@@ -533,9 +509,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Returns the names of this node's durable tasks and of all waiting tasks. */
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
-        store().waiting().stream()
-                .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
-                .forEach(variant -> names.add(variant.task()));
+        store().waiting().forEach(variant -> names.add(variant.task()));
         names.addAll(ownNames());
         return names;
     }
@@ -594,8 +568,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         runtime.ifPresent(current -> current.onChanged(task));
     }
 
-    /** Changes a stored task as described in {@link Schedules.TaskUpdater}. */
-    Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
+    /** Changes a stored task and retries on a version conflict. Returns empty if the task does not exist or the step is illegal. */
+    private Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
         return change(taskId, step, store()::replace);
     }
 

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * Detects outages of the task store, and logs their start and end. The monitor observes only the renewals of the {@link WorkerLease},
  * because renewals access the store regularly. Another job may succeed without accessing the store. All methods are synchronized.
  */
-final class TaskStoreMonitor {
+public final class TaskStoreMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStoreMonitor.class);
 

@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent
  * collections.
  */
-final class TaskSupervisor implements ClusterListener {
+public final class TaskSupervisor implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
 
@@ -52,7 +51,7 @@ final class TaskSupervisor implements ClusterListener {
      * The poison limit: a task is parked after this many nodes have died while executing the task. The task may be the cause, so it
      * runs again only if an operator retries it.
      */
-    static final int DEATHS_TO_PARK = 2;
+    public static final int DEATHS_TO_PARK = 2;
 
     private static final int BATCH_SIZE = 200;
     private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
@@ -141,11 +140,11 @@ final class TaskSupervisor implements ClusterListener {
     }
 
     /** Runs steps so that a failed step does not prevent the later steps. The first exception is thrown at the end. Not thread-safe. */
-    static final class IndependentSteps {
+    public static final class IndependentSteps {
 
         private @Nullable RuntimeException firstFailure;
 
-        void run(Runnable step) {
+        public void run(Runnable step) {
             try {
                 step.run();
             } catch (RuntimeException e) {
@@ -157,7 +156,7 @@ final class TaskSupervisor implements ClusterListener {
             }
         }
 
-        void throwIfFailed() {
+        public void throwIfFailed() {
             if (firstFailure != null) {
                 throw firstFailure;
             }
@@ -274,19 +273,18 @@ final class TaskSupervisor implements ClusterListener {
 
     /**
      * Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This
-     * matters only for scheduled runs and limited tasks.
+     * matters only for exclusive and limited tasks.
      */
     private boolean wouldOverlap(TaskRecord task) {
         return task.state() == TaskState.RUNNING
-                && (task.recurrence() != null && TaskRuns.rerunsOnNodeLoss(task) || holdsLimit.test(task.task()))
+                && (task.isExclusive() && TaskRuns.rerunsOnNodeLoss(task) || holdsLimit.test(task.task()))
                 && task.lease() != null
                 && possiblyCutOff.containsKey(
                         WorkerLease.incarnationOf(task.lease().worker()));
     }
 
     /**
-     * Releases a task that has not started, or records its attempt as lost. If this finishes a scheduled run, the next run is delayed by one
-     * lease length, because the node may only be paused or disconnected.
+     * Releases a task that has not started, or records its attempt as lost.
      */
     private TaskRecord recover(TaskRecord task, Instant now) {
         if (task.state() == TaskState.LEASED) {
@@ -294,13 +292,7 @@ final class TaskSupervisor implements ClusterListener {
         }
         String reason = "Node " + nodeOf(task)
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
-        TaskRecord after = Transitions.markLost(task, now, reason, DEATHS_TO_PARK);
-        return hasRunFinished(task, after) ? Transitions.delayUntil(after, now.plus(lease.length())) : after;
-    }
-
-    /** Returns whether the task is a schedule that has advanced to another planned time. */
-    private static boolean hasRunFinished(TaskRecord before, TaskRecord after) {
-        return !Objects.equals(Recurrence.ofNullable(before), Recurrence.ofNullable(after));
+        return Transitions.markLost(task, now, reason, DEATHS_TO_PARK);
     }
 
     private long reportReassignments(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {

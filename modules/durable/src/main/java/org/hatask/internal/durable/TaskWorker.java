@@ -1,7 +1,6 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,11 +111,11 @@ final class TaskWorker {
         pollJob = new PeriodicJob("claim due tasks", this::poll, pollerThread, storeMonitor);
         tickJob = new PeriodicJob("check claimed tasks", this::tick, tickThread, storeMonitor);
         lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
-        Predicate<String> isScheduled = task ->
-                registry.find(task).filter(TaskDefinition::hasStorableSchedule).isPresent();
+        Predicate<String> mayUseExtraSlot =
+                task -> registry.find(task).filter(TaskDefinition::hasSchedule).isPresent();
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
-                isScheduled,
+                mayUseExtraSlot,
                 dependencies.registry().get()::concurrency,
                 dependencies.executor());
         runner = new AttemptRunner(
@@ -202,7 +201,7 @@ final class TaskWorker {
 
     /** Wakes another node for a task that has returned to the store, if this node will not claim the task again. */
     private void signalIfReturned(TaskRecord task) {
-        if (Transitions.isWaiting(task) && (task.recurrence() == null || TaskRuns.hasRunInProgress(task))) {
+        if (Transitions.isWaiting(task)) {
             // The claim leaves a task to other nodes after an attempt on this node.
             registry.find(task.task())
                     .filter(definition -> nodeId.equals(task.lastNode()) || !hasSlot(definition.name()))
@@ -278,16 +277,14 @@ final class TaskWorker {
     /**
      * Handles the tasks whose lease may have expired, because other nodes may claim them soon. Waiting tasks are released, and running
      * tasks are interrupted. A task with {@code onNodeLoss = FAIL} continues, because no other node restarts such a task. Such a task
-     * is interrupted only if other work would overlap it: the next run of its schedule, or the next task under its concurrency limit.
+     * is interrupted only if other work would overlap it, because it is exclusive or has a concurrency limit.
      */
     private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
-        Duration timeToStop = TICK_INTERVAL.multipliedBy(4);
         for (ClaimedTask claimed : claimedTasks.all()) {
-            // Estimate an upper bound of the store's time, because the store may be unreachable.
-            Instant latestStoreTime = TaskRuns.startedAt(claimed.record()).plus(claimed.age(nanoTime.getAsLong()));
             if (!lease.isHeldBy(claimed.worker())
-                    && (TaskRuns.mayRunElsewhere(claimed.record(), latestStoreTime.plus(timeToStop))
+                    && (TaskRuns.rerunsOnNodeLoss(claimed.record())
+                            || claimed.record().isExclusive()
                             || claimed.limits().stream().anyMatch(limit -> limit.concurrency() > 0))) {
                 runner.cancel(claimed, "the worker lease of this node could not be renewed");
             }

@@ -75,7 +75,7 @@ public final class Transaction {
      * @param change describes the write, such as "the submission of task mail n1-d7"
      * @param notWritten receives the reason if the write is not made, or fails
      */
-    static void writeAfterCommit(String change, Runnable write, Consumer<RuntimeException> notWritten) {
+    public static void writeAfterCommit(String change, Runnable write, Consumer<RuntimeException> notWritten) {
         onCompletion(completion -> {
             switch (completion) {
                 case COMMITTED -> {
@@ -116,7 +116,7 @@ public final class Transaction {
     }
 
     /** Logs a failed write if the calling thread is in a transaction callback whose exceptions do not reach the application. */
-    static void logIfSwallowed(String change, RuntimeException failure) {
+    public static void logIfSwallowed(String change, RuntimeException failure) {
         if (SPRING_TX_PRESENT && TransactionScope.swallowsExceptions()) {
             log.error(
                     "Could not store {} in a transaction callback, where Spring hides the exception from the "

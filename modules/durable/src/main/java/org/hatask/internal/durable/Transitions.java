@@ -10,9 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.Lease;
-import org.hatask.internal.durable.model.StoredRecurrence;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -32,21 +30,6 @@ import org.jspecify.annotations.Nullable;
 public final class Transitions {
 
     private Transitions() {}
-
-    /** Creates the record of a new schedule, ready for submission. */
-    public static TaskRecord newSchedule(
-            String id,
-            String task,
-            String signature,
-            Recurrence recurrence,
-            Instant now,
-            String submittedBy,
-            String key,
-            int maxAttempts) {
-        TaskRecord submitted = TaskRecord.submitted(
-                id, task, signature, recurrence.arguments(), now, submittedBy, key, Duration.ZERO, null, maxAttempts);
-        return edit(submitted, draft -> draft.setRecurrence(recurrence));
-    }
 
     /**
      * Releases a task whose method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
@@ -171,9 +154,7 @@ public final class Transitions {
             return task;
         }
         return edit(task, draft -> {
-            draft.attempts.set(
-                    task.attempts().indexOf(attempt),
-                    annotated(attempt, true, attempt.traceId(), attempt.scheduledTime()));
+            draft.attempts.set(task.attempts().indexOf(attempt), annotated(attempt, true, attempt.traceId()));
             draft.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
             if (task.state() == TaskState.PARKED
                     && task.failure() != null
@@ -188,12 +169,7 @@ public final class Transitions {
 
     /** Delays the attempt that follows an interrupted or lost attempt. Changes nothing if no such attempt follows. */
     static TaskRecord delayRerunUntil(TaskRecord task, Instant earliest) {
-        return task.state() == TaskState.PENDING && TaskRuns.runAttempt(task) > 0 ? delayUntil(task, earliest) : task;
-    }
-
-    /** Postpones the due time of the task to {@code earliest}, unless the task is due later anyway. */
-    static TaskRecord delayUntil(TaskRecord task, Instant earliest) {
-        return task.dueAt().isBefore(earliest) ? edit(task, draft -> draft.dueAt = earliest) : task;
+        return task.state() == TaskState.PENDING ? withDueTime(task, earliest) : task;
     }
 
     /** Records that the attempt stopped after a cancellation request: RUNNING → CANCELLED. Called by the worker. */
@@ -269,15 +245,9 @@ public final class Transitions {
      * Returns the record that {@link TaskStore#replaceWaiting} writes: the changed owner if the owner waits, and otherwise the new task.
      *
      * @param owner the task that has the idempotency key of the new task
-     * @throws TaskStoreException if the owner is a schedule
      */
     public static TaskRecord replaceWaiting(TaskRecord owner, TaskRecord task) {
-        if (owner.recurrence() != null) {
-            throw new TaskStoreException(
-                    "Task " + task.task() + " was not submitted: its idempotency key belongs to the schedule "
-                            + owner.id() + ". Use another key.",
-                    null);
-        }
+
         // A successor that was cancelled before its start passes on its predecessor, which may still run.
         String inherited =
                 isWaiting(owner) || owner.attempt() == 0 ? owner.flow().predecessor() : null;
@@ -304,7 +274,7 @@ public final class Transitions {
     }
 
     /**
-     * Skips a missed run, or a task of a cancelled batch: LEASED or RUNNING → CANCELLED, or PENDING for a schedule. Called by the worker.
+     * Skips a claimed task without calling its method: LEASED or RUNNING → CANCELLED. Called by the worker.
      */
     public static TaskRecord skipRun(TaskRecord task, Instant now) {
         requireState(task, TaskState.LEASED, TaskState.RUNNING);
@@ -314,76 +284,10 @@ public final class Transitions {
         });
     }
 
-    /** Replaces the recurrence and the settings of a schedule. A schedule that was removed becomes PENDING again. */
-    public static TaskRecord withRecurrence(
-            TaskRecord task, Recurrence newRecurrence, String newSignature, int newMaxAttempts) {
-        return edit(task, draft -> {
-            draft.signature = newSignature;
-            draft.maxAttempts = newMaxAttempts;
-            draft.setRecurrence(newRecurrence);
-        });
-    }
-
-    /** Changes the recurrence and keeps all other settings. */
-    static TaskRecord withRecurrence(TaskRecord task, Recurrence newRecurrence) {
-        return edit(task, draft -> draft.setRecurrence(newRecurrence));
-    }
-
-    /** Makes the schedule due now, for an operator. Unless a run waits for a node or another attempt, this adds a run for the time. */
-    public static TaskRecord triggerRun(TaskRecord task, Instant time, Instant now) {
+    /** Changes the time at which a waiting task is due. */
+    public static TaskRecord withDueTime(TaskRecord task, Instant time) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return edit(task, draft -> {
-            if (!TaskRuns.hasRunInProgress(task)) {
-                draft.recurrence = Recurrence.of(task).withManualRun(time);
-            }
-            draft.dueAt = now;
-        });
-    }
-
-    /**
-     * Makes the schedule dormant. A dormant schedule keeps its state, but no node claims the record, because the prefixed signature
-     * matches no method.
-     */
-    static TaskRecord makeDormant(TaskRecord task) {
-        return edit(task, draft -> {
-            draft.signature =
-                    task.hasDormantSignature() ? task.signature() : TaskRecord.DORMANT_PREFIX + task.signature();
-            draft.dueAt = Recurrence.NEVER;
-        });
-    }
-
-    /** Lets a dormant schedule continue. */
-    static TaskRecord reactivate(TaskRecord task, Instant now) {
-        if (!task.hasDormantSignature() || task.recurrence() == null) {
-            return task;
-        }
-        Instant due =
-                TaskRuns.hasRunInProgress(task) ? now : Recurrence.of(task).dueAt();
-        return edit(task, draft -> {
-            draft.signature = task.signature().substring(TaskRecord.DORMANT_PREFIX.length());
-            draft.dueAt = due;
-        });
-    }
-
-    /** Returns this record, under its own id and name, with the state of another one. */
-    static TaskRecord withStateOf(TaskRecord task, TaskRecord other) {
-        MutableRecord draft = new MutableRecord(other);
-        draft.version = task.version();
-        return draft.toRecord(task);
-    }
-
-    /** Removes the recurrence: PENDING, PARKED or RETRY_WAIT → CANCELLED. A run that is already claimed keeps its state and may finish. */
-    public static TaskRecord endSchedule(TaskRecord task, Instant now) {
-        if (task.state().isFinal()) {
-            throw new IllegalTransitionException("Task " + task + " has already finished");
-        }
-        return edit(task, draft -> {
-            draft.recurrence = null;
-            draft.corruptRecurrence = null;
-            if (!task.state().isHeld()) {
-                draft.endClaim(TaskState.CANCELLED, now);
-            }
-        });
+        return edit(task, draft -> draft.dueAt = time);
     }
 
     /** Stores the progress and the checkpoint of the running attempt. Called by the worker. */
@@ -401,7 +305,7 @@ public final class Transitions {
     /** Records the trace of the running attempt. Called by the worker. */
     static TaskRecord withTraceId(TaskRecord task, String traceId) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> draft.editLastAttempt(last -> annotated(last, last.excused(), traceId, null)));
+        return edit(task, draft -> draft.editLastAttempt(last -> annotated(last, last.excused(), traceId)));
     }
 
     /** Resolves the failure on an operator's command. The state and the error stay. */
@@ -412,8 +316,7 @@ public final class Transitions {
         return edit(task, draft -> draft.failedAt = null);
     }
 
-    private static TaskAttempt annotated(
-            TaskAttempt attempt, boolean excused, @Nullable String traceId, @Nullable Instant scheduledTime) {
+    private static TaskAttempt annotated(TaskAttempt attempt, boolean excused, @Nullable String traceId) {
         return new TaskAttempt(
                 attempt.number(),
                 attempt.nodeId(),
@@ -424,8 +327,7 @@ public final class Transitions {
                 attempt.error(),
                 attempt.onNodeLoss(),
                 excused,
-                traceId,
-                scheduledTime);
+                traceId);
     }
 
     private static void requireState(TaskRecord task, TaskState first, TaskState... others) {
@@ -446,8 +348,6 @@ public final class Transitions {
     private static final class MutableRecord {
 
         private long version;
-        private String signature;
-        private int maxAttempts;
         private TaskState state;
         private Instant dueAt;
         private @Nullable Instant expiresAt;
@@ -463,15 +363,9 @@ public final class Transitions {
         private @Nullable TaskFailure failure;
         private @Nullable Instant endedAt;
         private @Nullable Instant failedAt;
-        private @Nullable Recurrence recurrence;
-
-        /** A rule that cannot be parsed. The rule is kept unchanged, and the record makes the transitions of an ordinary task. */
-        private @Nullable StoredRecurrence corruptRecurrence;
 
         MutableRecord(TaskRecord before) {
             version = before.version();
-            signature = before.signature();
-            maxAttempts = before.maxAttempts();
             state = before.state();
             dueAt = before.dueAt();
             expiresAt = before.expiresAt();
@@ -487,8 +381,6 @@ public final class Transitions {
             failure = before.failure();
             endedAt = before.endedAt();
             failedAt = before.failedAt();
-            recurrence = Recurrence.ofNullable(before);
-            corruptRecurrence = recurrence == null ? before.recurrence() : null;
         }
 
         void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
@@ -507,24 +399,13 @@ public final class Transitions {
             }
         }
 
-        /** Removes the lease and enters the next state. A schedule waits for its next planned time instead of finishing. */
+        /** Removes the lease and enters the next state. */
         void endClaim(TaskState next, Instant at) {
             lease = null;
-            // failedAt marks an unresolved failure. In a schedule, a manual run for an earlier time must not resolve
-            // it.
-            boolean coversFailure = failedAt == null || recurrence == null || recurrence.coversFailedRun();
             if (next == TaskState.FAILED || next == TaskState.PARKED) {
                 failedAt = at;
-                if (recurrence != null && coversFailure) {
-                    recurrence = recurrence.withFailedRun();
-                }
-            } else if (next == TaskState.SUCCEEDED && coversFailure
-                    || next == TaskState.CANCELLED && recurrence == null) {
+            } else if (next.isFinal()) {
                 failedAt = null;
-            }
-            if (recurrence != null && !next.isOpen()) {
-                waitForNextTime(next, recurrence, at);
-                return;
             }
             state = next;
             if (next.isFinal()) {
@@ -534,54 +415,6 @@ public final class Transitions {
                 }
             } else if (next != TaskState.PARKED) {
                 dueAt = at;
-            }
-        }
-
-        /** Resets the schedule for its next planned time. The outcome of the finished run remains in the list of attempts. */
-        private void waitForNextTime(TaskState end, Recurrence current, Instant at) {
-            Instant startedAt = attempts.stream()
-                    .filter(attempt -> attempt.number() > attemptsBefore)
-                    .findFirst()
-                    .map(TaskAttempt::startedAt)
-                    .orElse(at);
-            boolean failed = end == TaskState.FAILED || end == TaskState.PARKED;
-            boolean ran = lastAttemptNumber() > attemptsBefore;
-            if (ran) {
-                editLastAttempt(last -> annotated(last, last.excused(), last.traceId(), current.scheduledTime()));
-            }
-            recurrence = current.withRunCounted(startedAt, ran, failed).afterRun(startedAt, at);
-            attemptsBefore = lastAttemptNumber();
-            failures = 0;
-            nodeDeaths = 0;
-            cancelRequested = false;
-            progress = null;
-            checkpoint = null;
-            result = null;
-            failure = failed ? failure : null;
-            state = TaskState.PENDING;
-            dueAt = recurrence.dueAt();
-        }
-
-        private int lastAttemptNumber() {
-            return attempts.isEmpty() ? 0 : attempts.get(attempts.size() - 1).number();
-        }
-
-        /** Sets the recurrence. The due time of a claimed run or of a retry does not change, so that the current run finishes first. */
-        void setRecurrence(Recurrence next) {
-            boolean dueTimeChanges =
-                    recurrence == null || state.isFinal() || !next.dueAt().equals(recurrence.dueAt());
-            recurrence = next;
-            if (state.isFinal()) {
-                state = TaskState.PENDING;
-                attemptsBefore = lastAttemptNumber();
-                failures = 0;
-                nodeDeaths = 0;
-                result = null;
-                failure = null;
-                endedAt = null;
-            }
-            if (state == TaskState.PENDING && dueTimeChanges && !next.isManualRun()) {
-                dueAt = next.dueAt();
             }
         }
 
@@ -595,7 +428,7 @@ public final class Transitions {
                     before.id(),
                     version,
                     before.task(),
-                    signature,
+                    call.signature(),
                     call.arguments(),
                     state,
                     before.submittedAt(),
@@ -603,7 +436,7 @@ public final class Transitions {
                     before.key(),
                     dueAt,
                     expiresAt,
-                    maxAttempts,
+                    call.maxAttempts(),
                     attemptsBefore,
                     failures,
                     nodeDeaths,
@@ -616,7 +449,7 @@ public final class Transitions {
                     failure,
                     endedAt,
                     failedAt,
-                    recurrence == null ? corruptRecurrence : recurrence.toStored(),
+                    before.schedule(),
                     call.flow(),
                     call.onFailure());
         }

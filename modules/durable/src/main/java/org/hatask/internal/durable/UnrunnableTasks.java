@@ -25,7 +25,6 @@ public record UnrunnableTasks(String task, String signature, long waiting, Strin
     static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> allMembers) {
         List<Node> members = allMembers.stream().filter(Node::acceptsTasks).toList();
         return waitingTasks.stream()
-                .filter(variant -> !TaskRuns.isDormantSignature(variant.signature()))
                 .filter(variant -> !members.isEmpty() && members.stream().allMatch(cannotRun(variant)))
                 .map(variant -> new UnrunnableTasks(
                         variant.task(), variant.signature(), variant.count(), why(variant, members)))

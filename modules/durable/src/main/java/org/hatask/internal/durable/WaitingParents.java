@@ -44,7 +44,7 @@ final class WaitingParents {
     private record ChildWait(TaskContext parent, String childId) {
 
         String parentId() {
-            return TaskRuns.taskIdOf(parent.taskId());
+            return parent.taskId();
         }
     }
 

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The lease's thread owns the state; any thread may read the state.
  */
-final class WorkerLease {
+public final class WorkerLease {
 
     private static final Logger log = LoggerFactory.getLogger(WorkerLease.class);
     private static final int RENEWALS_PER_LEASE = 5;
@@ -70,7 +70,7 @@ final class WorkerLease {
     }
 
     /** Returns the incarnation that has registered as this worker. */
-    static String incarnationOf(String worker) {
+    public static String incarnationOf(String worker) {
         int dot = worker.lastIndexOf('.');
         return dot < 0 ? worker : worker.substring(0, dot);
     }

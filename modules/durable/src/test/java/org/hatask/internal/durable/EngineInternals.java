@@ -17,8 +17,6 @@ import org.hatask.internal.execute.TaskDefinition;
 /** Lets the tests of a store use package-private parts of the engine. */
 public final class EngineInternals {
 
-    public static final String SCHEDULE_KEY = Schedules.KEY;
-
     private EngineInternals() {}
 
     public static String contextOf(TaskRecord task) {

@@ -5,16 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.Timing;
-import org.hatask.internal.durable.Declarations.Declaration;
 import org.hatask.internal.durable.model.Lease;
-import org.hatask.internal.durable.model.StoredRecurrence;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -123,43 +118,7 @@ class TaskJsonTest {
         assertThat(RUNNING.state()).isEqualTo(TaskState.RUNNING);
     }
 
-    @Test
-    void declarationsThatNoNodeCouldReconcileAreUnreadable() {
-        Declaration ended = new Declaration(List.of("mail"), null, "", List.of(), NOW);
-        String json = TaskJson.writeRecurrence(Recurrence.create(
-                        List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", NOW, null)
-                .with(new Declarations(List.of(ended), null, 0)));
-
-        assertThat(TaskJson.readRecurrence(json)).isPresent();
-        assertThat(TaskJson.readRecurrence(json.replace("\"endedAt\":\"" + NOW, "\"endedAt\":\"" + Instant.MAX)))
-                .isEmpty();
-        assertThat(TaskJson.readRecurrence(
-                        json.replace("\"nodes\":[", "\"nodes\":[" + "\"n\",".repeat(20_000) + "\"n\"")))
-                .isEmpty();
-    }
-
-    /** The ZooKeeper store quarantines a record for which the result is empty. */
-    @Test
-    void aRecordWithACorruptRecurrenceIsUnreadable() {
-        Recurrence hourly = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", NOW, null);
-        TaskRecord schedule = Transitions.newSchedule("t", "mail", "()void", hourly, NOW, "a", Schedules.KEY, 1);
-        String json = new String(TaskJson.write(schedule), StandardCharsets.UTF_8);
-
-        assertThat(read(json)).contains(schedule);
-        assertThat(read(json.replace("\"SKIP\"", "\"OTHER\""))).isEmpty();
-    }
-
     private static Optional<TaskRecord> read(String json) {
         return TaskJson.read(json.getBytes(StandardCharsets.UTF_8), 0);
-    }
-
-    @Test
-    void aRecurrenceIsReadBackFromItsStoredForm() {
-        Recurrence hourly = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.SKIP, "[\"ü\"]", NOW, null);
-
-        assertThat(TaskJson.readRecurrence(hourly.toStored())).contains(hourly);
-        assertThat(TaskJson.readRecurrence(new StoredRecurrence("{}", "[]"))).isEmpty();
     }
 }

@@ -9,9 +9,13 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.ClassPathResource;
@@ -25,8 +29,9 @@ import org.springframework.core.io.ClassPathResource;
  * @param folder the class path folder of the scripts; applications refer to this folder in their migrations
  * @param defaultTable the name of the main table in the scripts, which is also the prefix of the other names
  * @param table the configured name of the main table
+ * @param otherTables the configured names of the tables that lack that prefix, by their names in the scripts
  */
-public record Schema(String folder, String defaultTable, String table) {
+public record Schema(String folder, String defaultTable, String table, Map<String, String> otherTables) {
 
     private static final Logger log = LoggerFactory.getLogger(Schema.class);
 
@@ -43,6 +48,10 @@ public record Schema(String folder, String defaultTable, String table) {
     private static final int TIMEOUT_SECONDS = 2;
     private static final String LOCK_TIMEOUT = "500ms";
 
+    public Schema(String folder, String defaultTable, String table) {
+        this(folder, defaultTable, table, Map.of());
+    }
+
     /** Returns the location of the script on the class path. */
     public String scriptLocation(Database database) {
         return folder + "/" + database.script();
@@ -51,24 +60,37 @@ public record Schema(String folder, String defaultTable, String table) {
     /** Returns the script with the configured names. */
     public String script(Database database) {
         try {
-            String plainName = table.substring(table.lastIndexOf('.') + 1);
-            return new ClassPathResource(scriptLocation(database), Schema.class.getClassLoader())
+            Map<String, String> names = names();
+            String script = new ClassPathResource(scriptLocation(database), Schema.class.getClassLoader())
                     .getContentAsString(StandardCharsets.UTF_8)
-                    .strip()
-                    .replaceAll(
-                            "(INDEX |INDEX IF NOT EXISTS )" + defaultTable, "$1" + Matcher.quoteReplacement(plainName))
-                    .replaceAll(
-                            "(TABLE IF NOT EXISTS |ON |INTO |FROM )" + defaultTable,
-                            "$1" + Matcher.quoteReplacement(table));
+                    .strip();
+            String uses = "(INDEX |INDEX IF NOT EXISTS |TABLE IF NOT EXISTS |ON |INTO |FROM )("
+                    + String.join("|", names.keySet()) + ")";
+            return Pattern.compile(uses).matcher(script).replaceAll(use -> {
+                String name = Objects.requireNonNull(names.get(use.group(2)));
+                // The name of an index has no schema.
+                return "$1"
+                        + Matcher.quoteReplacement(
+                                use.group(1).startsWith("INDEX") ? name.substring(name.lastIndexOf('.') + 1) : name);
+            });
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    private Map<String, String> names() {
+        Map<String, String> names = new LinkedHashMap<>(Map.of(defaultTable, table));
+        names.putAll(otherTables);
+        return names;
+    }
+
     /** Returns the remedy for missing or outdated tables, as a sentence. */
     public String remedy(Database database) {
+        String replacements = names().entrySet().stream()
+                .map(name -> name.getKey() + " replaced by " + name.getValue())
+                .collect(Collectors.joining(" and "));
         return "Run the script " + scriptLocation(database) + " from the jar, for example as a migration"
-                + (table.equals(defaultTable) ? "" : ", with " + defaultTable + " replaced by " + table)
+                + (table.equals(defaultTable) ? "" : ", with " + replacements)
                 + ", or set ha.jdbc.initialize-schema=always. If the tables exist, check their columns and "
                 + "the privileges of the database user.";
     }

@@ -33,13 +33,14 @@ CREATE TABLE IF NOT EXISTS ha_task (
     checkpoint       CLOB,
     result           CLOB,
     failure          CLOB,
-    recurrence       CLOB,
+    schedule_id      VARCHAR,
+    scheduled_for    BIGINT,
     arguments_key    VARCHAR,
     update_key       VARCHAR,
     worker           VARCHAR,
     node_id          VARCHAR,
     lane             VARCHAR,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
@@ -50,9 +51,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
-        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
-        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END)
 );
@@ -102,7 +100,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     checkpoint       CLOB,
     result           CLOB,
     failure          CLOB,
-    recurrence       CLOB,
+    schedule_id      VARCHAR,
+    scheduled_for    BIGINT,
     arguments_key    VARCHAR,
     update_key       VARCHAR,
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
@@ -111,7 +110,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
         WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END),
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since);
@@ -195,6 +193,50 @@ CREATE TABLE IF NOT EXISTS ha_task_lock (
     PRIMARY KEY (cluster)
 );
 
+-- Schedules. Each run is a task, whose schedule_id is the id of its schedule.
+CREATE TABLE IF NOT EXISTS ha_schedule (
+    cluster          VARCHAR NOT NULL,
+    task             VARCHAR NOT NULL,
+    id               VARCHAR NOT NULL,                     -- empty for @Scheduled
+    version          BIGINT NOT NULL,
+    created_at       TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    moved_to         VARCHAR,                              -- the other name of a renamed task, whose row has the schedule
+    ended_at         TIMESTAMP(3) WITH TIME ZONE,          -- when the schedule was removed, or lost its last declaring node
+    paused           BOOLEAN NOT NULL,
+    timings          VARCHAR NOT NULL,                     -- JSON, the timings in effect
+    declared_timings VARCHAR,                              -- JSON, the timings of the application during an override
+    former_timings   VARCHAR,                              -- JSON, the replaced timings, until the new ones have had a run
+    default_zone     VARCHAR NOT NULL,                     -- for cron expressions without a zone
+    misfire          VARCHAR NOT NULL,
+    next_at          TIMESTAMP(3) WITH TIME ZONE NOT NULL, -- the first planned time whose run has not finished
+    due_at           TIMESTAMP(3) WITH TIME ZONE,          -- when to submit that run, or null while paused, ended or in a run
+    run_id           VARCHAR,                              -- the task of the unfinished run
+    run_kind         VARCHAR,                              -- PLANNED, EXTRA or REMOVED
+    signature        VARCHAR NOT NULL,                     -- this column and the next five are copied into each run
+    arguments        CLOB NOT NULL,
+    task_key         CLOB,
+    max_attempts     INTEGER NOT NULL,
+    priority         INTEGER NOT NULL,
+    on_failure       VARCHAR,
+    declarations     VARCHAR NOT NULL,                     -- JSON, the versions and nodes that declare the schedule
+    runs             BIGINT NOT NULL,
+    failed_runs      BIGINT NOT NULL,
+    missed_times     BIGINT NOT NULL,
+    missed_from      TIMESTAMP(3) WITH TIME ZONE,
+    recent_runs      VARCHAR NOT NULL,                     -- JSON, the last 20 runs
+    failed_run_id    VARCHAR,                              -- the failed task that a later success resolves
+    busy_until       TIMESTAMP(3) WITH TIME ZONE,          -- until when the last run has kept the next run from starting
+    not_before       TIMESTAMP(3) WITH TIME ZONE,          -- until when a lost node may still execute the last run
+    encryption_key   VARCHAR,                              -- the id of the key, or null without encryption
+    seal             VARCHAR NOT NULL,                     -- with encryption, authenticates the other columns
+    quarantined      BOOLEAN NOT NULL DEFAULT FALSE,       -- whether a node has found the row corrupt
+    PRIMARY KEY (cluster, task, id)
+);
+CREATE INDEX IF NOT EXISTS ha_schedule_due ON ha_schedule (cluster, due_at);
+CREATE INDEX IF NOT EXISTS ha_schedule_run ON ha_schedule (cluster, run_id);
+CREATE INDEX IF NOT EXISTS ha_schedule_by_id ON ha_schedule (cluster, id, task);
+CREATE INDEX IF NOT EXISTS ha_schedule_quarantined ON ha_schedule (cluster, quarantined);
+
 -- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
 CREATE TABLE IF NOT EXISTS ha_task_batch (
     cluster          VARCHAR NOT NULL,
@@ -233,4 +275,4 @@ CREATE TABLE IF NOT EXISTS ha_task_activity (
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 );
-INSERT INTO ha_task_schema (version) SELECT 3 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 4 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

@@ -35,13 +35,14 @@ CREATE TABLE IF NOT EXISTS ha_task (
     checkpoint       LONGTEXT,
     result           LONGTEXT,
     failure          LONGTEXT,
-    recurrence       LONGTEXT,
+    schedule_id      VARCHAR(150),
+    scheduled_for    BIGINT,
     arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
     node_id          VARCHAR(255),
     lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
@@ -52,9 +53,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
-        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
-        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_ready (cluster, task, signature_hash, ready_level, ready_at),
@@ -102,7 +100,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     checkpoint       LONGTEXT,
     result           LONGTEXT,
     failure          LONGTEXT,
-    recurrence       LONGTEXT,
+    schedule_id      VARCHAR(150),
+    scheduled_for    BIGINT,
     arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
@@ -111,7 +110,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
         WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_history_ended (cluster, retained_since),
     INDEX ha_task_history_order (cluster, key_hash, task, open_place),
@@ -196,6 +194,50 @@ CREATE TABLE IF NOT EXISTS ha_task_lock (
     PRIMARY KEY (cluster)
 ) ENGINE = InnoDB;
 
+-- Schedules. Each run is a task, whose schedule_id is the id of its schedule. Times are in UTC.
+CREATE TABLE IF NOT EXISTS ha_schedule (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    task             VARCHAR(255) NOT NULL,
+    id               VARBINARY(600) NOT NULL,        -- empty for @Scheduled
+    version          BIGINT NOT NULL,
+    created_at       DATETIME(3) NOT NULL,
+    moved_to         VARCHAR(255),                   -- the other name of a renamed task, whose row has the schedule
+    ended_at         DATETIME(3),                    -- when the schedule was removed, or lost its last declaring node
+    paused           BOOLEAN NOT NULL,
+    timings          MEDIUMTEXT NOT NULL,            -- JSON, the timings in effect
+    declared_timings MEDIUMTEXT,                     -- JSON, the timings of the application during an override
+    former_timings   MEDIUMTEXT,                     -- JSON, the replaced timings, until the new ones have had a run
+    default_zone     VARCHAR(100) NOT NULL,          -- for cron expressions without a zone
+    misfire          VARCHAR(100) NOT NULL,
+    next_at          DATETIME(3) NOT NULL,           -- the first planned time whose run has not finished
+    due_at           DATETIME(3),                    -- when to submit that run, or null while paused, ended or in a run
+    run_id           VARCHAR(100),                   -- the task of the unfinished run
+    run_kind         VARCHAR(100),                   -- PLANNED, EXTRA or REMOVED
+    signature        MEDIUMTEXT NOT NULL,            -- this column and the next five are copied into each run
+    arguments        LONGTEXT NOT NULL,
+    task_key         LONGTEXT,
+    max_attempts     INTEGER NOT NULL,
+    priority         INTEGER NOT NULL,
+    on_failure       MEDIUMTEXT,
+    declarations     MEDIUMTEXT NOT NULL,            -- JSON, the versions and nodes that declare the schedule
+    runs             BIGINT NOT NULL,
+    failed_runs      BIGINT NOT NULL,
+    missed_times     BIGINT NOT NULL,
+    missed_from      DATETIME(3),
+    recent_runs      MEDIUMTEXT NOT NULL,            -- JSON, the last 20 runs
+    failed_run_id    VARCHAR(100),                   -- the failed task that a later success resolves
+    busy_until       DATETIME(3),                    -- until when the last run has kept the next run from starting
+    not_before       DATETIME(3),                    -- until when a lost node may still execute the last run
+    encryption_key   VARCHAR(100),                   -- the id of the key, or null without encryption
+    seal             VARCHAR(100) NOT NULL,          -- with encryption, authenticates the other columns
+    quarantined      BOOLEAN NOT NULL DEFAULT FALSE, -- whether a node has found the row corrupt
+    PRIMARY KEY (cluster, task, id),
+    INDEX ha_schedule_due (cluster, due_at),
+    INDEX ha_schedule_run (cluster, run_id),
+    INDEX ha_schedule_by_id (cluster, id, task),
+    INDEX ha_schedule_quarantined (cluster, quarantined)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
 -- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
 CREATE TABLE IF NOT EXISTS ha_task_batch (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -234,4 +276,4 @@ CREATE TABLE IF NOT EXISTS ha_task_activity (
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 ) ENGINE = InnoDB;
-INSERT INTO ha_task_schema (version) SELECT 3 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 4 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

@@ -35,13 +35,14 @@ CREATE TABLE IF NOT EXISTS ha_task (
     checkpoint       TEXT,
     result           TEXT,
     failure          TEXT,
-    recurrence       TEXT,
+    schedule_id      TEXT COLLATE "C",
+    scheduled_for    BIGINT,
     arguments_key    TEXT,
     update_key       TEXT,
     worker           TEXT COLLATE "C",
     node_id          TEXT,
     lane             TEXT COLLATE "C",
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN recurrence IS NULL AND state NOT LIKE '%SUCCEEDED'
+    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
     ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
@@ -52,9 +53,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
-        WHEN state = 'PENDING' AND recurrence IS NOT NULL THEN 'SCHEDULE_PENDING'
-        WHEN state = 'RETRY_WAIT' AND recurrence IS NOT NULL THEN 'SCHEDULE_RETRY_WAIT'
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
@@ -106,7 +104,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     checkpoint       TEXT,
     result           TEXT,
     failure          TEXT,
-    recurrence       TEXT,
+    schedule_id      TEXT COLLATE "C",
+    scheduled_for    BIGINT,
     arguments_key    TEXT,
     update_key       TEXT,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
@@ -115,7 +114,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
         WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN state = 'CANCELLED' AND (idempotency_key = '@scheduled' OR idempotency_key LIKE '@scheduled %') THEN 'SCHEDULE_REMOVED'
         WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
 );
 -- The conditions keep the planner from choosing an index only because it starts with the cluster.
@@ -202,6 +200,50 @@ CREATE TABLE IF NOT EXISTS ha_task_lock (
     PRIMARY KEY (cluster)
 );
 
+-- Schedules. Each run is a task, whose schedule_id is the id of its schedule.
+CREATE TABLE IF NOT EXISTS ha_schedule (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    task             TEXT COLLATE "C" NOT NULL,
+    id               TEXT COLLATE "C" NOT NULL,      -- empty for @Scheduled
+    version          BIGINT NOT NULL,
+    created_at       TIMESTAMPTZ(3) NOT NULL,
+    moved_to         TEXT COLLATE "C",               -- the other name of a renamed task, whose row has the schedule
+    ended_at         TIMESTAMPTZ(3),                 -- when the schedule was removed, or lost its last declaring node
+    paused           BOOLEAN NOT NULL,
+    timings          TEXT NOT NULL,                  -- JSON, the timings in effect
+    declared_timings TEXT,                           -- JSON, the timings of the application during an override
+    former_timings   TEXT,                           -- JSON, the replaced timings, until the new ones have had a run
+    default_zone     TEXT COLLATE "C" NOT NULL,      -- for cron expressions without a zone
+    misfire          TEXT COLLATE "C" NOT NULL,
+    next_at          TIMESTAMPTZ(3) NOT NULL,        -- the first planned time whose run has not finished
+    due_at           TIMESTAMPTZ(3),                 -- when to submit that run, or null while paused, ended or in a run
+    run_id           TEXT COLLATE "C",               -- the task of the unfinished run
+    run_kind         TEXT COLLATE "C",               -- PLANNED, EXTRA or REMOVED
+    signature        TEXT NOT NULL,                  -- this column and the next five are copied into each run
+    arguments        TEXT NOT NULL,
+    task_key         TEXT,
+    max_attempts     INTEGER NOT NULL,
+    priority         INTEGER NOT NULL,
+    on_failure       TEXT,
+    declarations     TEXT NOT NULL,                  -- JSON, the versions and nodes that declare the schedule
+    runs             BIGINT NOT NULL,
+    failed_runs      BIGINT NOT NULL,
+    missed_times     BIGINT NOT NULL,
+    missed_from      TIMESTAMPTZ(3),
+    recent_runs      TEXT NOT NULL,                  -- JSON, the last 20 runs
+    failed_run_id    TEXT COLLATE "C",               -- the failed task that a later success resolves
+    busy_until       TIMESTAMPTZ(3),                 -- until when the last run has kept the next run from starting
+    not_before       TIMESTAMPTZ(3),                 -- until when a lost node may still execute the last run
+    encryption_key   TEXT COLLATE "C",               -- the id of the key, or null without encryption
+    seal             TEXT COLLATE "C" NOT NULL,      -- with encryption, authenticates the other columns
+    quarantined      BOOLEAN NOT NULL DEFAULT FALSE, -- whether a node has found the row corrupt
+    PRIMARY KEY (cluster, task, id)
+);
+CREATE INDEX IF NOT EXISTS ha_schedule_due ON ha_schedule (cluster, due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_schedule_run ON ha_schedule (cluster, run_id) WHERE run_id IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_schedule_by_id ON ha_schedule (cluster, id, task);
+CREATE INDEX IF NOT EXISTS ha_schedule_quarantined ON ha_schedule (cluster, quarantined) WHERE quarantined;
+
 -- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
 CREATE TABLE IF NOT EXISTS ha_task_batch (
     cluster          TEXT COLLATE "C" NOT NULL,
@@ -240,4 +282,4 @@ CREATE TABLE IF NOT EXISTS ha_task_activity (
 CREATE TABLE IF NOT EXISTS ha_task_schema (
     version INTEGER NOT NULL PRIMARY KEY
 );
-INSERT INTO ha_task_schema (version) SELECT 3 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);
+INSERT INTO ha_task_schema (version) SELECT 4 WHERE NOT EXISTS (SELECT 1 FROM ha_task_schema);

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,10 +16,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.Timing;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -67,42 +63,6 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 change(Transitions.markSucceeded(asked, storeUnderTest().now(), "\"ü€😀\""));
         assertThat(done.attempts()).hasSize(2);
         assertThat(done.endedAt()).isNotNull();
-    }
-
-    @Test
-    void aScheduleWaitsForItsNextTimeInsteadOfEnding() {
-        register("w.1");
-        Instant now = storeUnderTest().now();
-        Recurrence hourly = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofHours(1)), Timing.cron("0 0 2 1 1 *", ZoneId.of("Europe/Berlin"))),
-                ZoneOffset.UTC,
-                Misfire.SKIP,
-                "[\"ü\"]",
-                now,
-                Duration.ZERO);
-        TaskRecord schedule = submit(Transitions.newSchedule(
-                UUID.randomUUID().toString(), "mail", SIGNATURE, hourly, now, "n1", Schedules.KEY, 1));
-
-        TaskRecord ran =
-                change(change(change(Transitions.triggerRun(schedule, now, now)).leasedTo(new Lease("w.1", "n1")))
-                        .started(storeUnderTest().now(), 0, NodeLoss.RERUN));
-        TaskRecord waits =
-                change(Transitions.markSucceeded(ran, storeUnderTest().now(), "null"));
-
-        assertThat(waits.state()).isEqualTo(TaskState.PENDING);
-        assertThat(waits.dueAt())
-                .isEqualTo(Recurrence.of(waits).next())
-                .isAfter(storeUnderTest().now());
-        assertThat(storeUnderTest().find("mail", Schedules.KEY)).contains(waits);
-        assertThat(storeUnderTest().counts().byState())
-                .as("no work that waits for a node")
-                .containsEntry(TaskState.PENDING, 0L);
-        TaskRecord ended =
-                change(Transitions.endSchedule(waits, storeUnderTest().now()));
-        assertThat(ended.state()).isEqualTo(TaskState.CANCELLED);
-        TaskRecord revived = change(Transitions.withRecurrence(ended, hourly, "()void", 3));
-        assertThat(revived.state()).isEqualTo(TaskState.PENDING);
-        assertThat(revived.maxAttempts()).isEqualTo(3);
     }
 
     public TaskRecord submit(TaskRecord task) {

@@ -7,7 +7,6 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,13 +15,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.FailedTask;
 import org.hatask.HaTask;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.TaskState;
-import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -215,25 +213,14 @@ class FailureHandlersTest {
     }
 
     @Test
-    void eachFailedRunOfAScheduleIsReportedEvenAtTheSameTime() {
-        Recurrence hourly = Recurrence.create(
-                List.of(Timing.cron("0 0 * * * *", ZoneOffset.UTC)),
-                ZoneOffset.UTC,
-                Misfire.RUN_ALL,
-                "[\"ann\"]",
-                NOW.minusSeconds(9000),
-                null);
-        TaskRecord schedule = store.submit(List.of(Transitions.newSchedule(
-                        "s", "mail", "(java.lang.String)void", hourly, NOW, "n1", Schedules.KEY, 1)))
-                .get(0);
+    void theFailedRunOfAScheduleIsReportedWithItsPlannedTime() {
+        TaskRecord run = TaskRecord.submitted(
+                        "s", "mail", "(java.lang.String)void", "[\"ann\"]", NOW, "n1", null, Duration.ZERO, null, 1)
+                .withSchedule(new ScheduledRun("", NOW.minusSeconds(7200)));
 
-        schedule = fail(withHandler, fail(withHandler, schedule));
-        change(withHandler, start(schedule), running -> Transitions.markInterrupted(running, NOW, "Stopped."));
+        fail(withHandler, store.submit(List.of(run)).get(0));
 
-        assertThat(refunds())
-                .allMatch(failed -> failed.attempts() == 1 && failed.idempotencyKey() == null)
-                .extracting(FailedTask::scheduledTime)
-                .containsExactlyInAnyOrder(NOW.minusSeconds(7200), NOW.minusSeconds(3600));
+        assertThat(refunds()).extracting(FailedTask::scheduledTime).containsExactly(NOW.minusSeconds(7200));
     }
 
     @Test

@@ -5,20 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
-import org.hatask.Timing;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
@@ -41,11 +36,10 @@ class LongRunDetectorTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final InstantSource time = () -> now;
     private final TaskStore store = stores.openWithClock(time);
-    private final List<TaskExecutor.AttemptSummary> unstored = new ArrayList<>();
     private final LongRunDetector longRuns = new LongRunDetector(
             store,
             new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
-            () -> unstored);
+            run -> run.id().equals("monthly") ? List.of(Duration.ofSeconds(20)) : List.of());
 
     private void submitAndStart(String task, String id) {
         store.submit(List.of(TaskRecord.submitted(id, task, "()void", "[]", now, "n1", null, Duration.ZERO, null, 1)));
@@ -67,7 +61,7 @@ class LongRunDetectorTest {
 
     private List<String> foundAfter(long seconds) {
         now = now.plusSeconds(seconds);
-        longRuns.check("n1");
+        longRuns.check();
         return longRuns.longRuns().stream()
                 .map(run -> run.id() + " on " + run.node())
                 .toList();
@@ -126,22 +120,10 @@ class LongRunDetectorTest {
     }
 
     @Test
-    void aScheduleIsComparedWithItsOwnRuns() {
-        Recurrence hourly = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofHours(1))), ZoneOffset.UTC, Misfire.RUN_ONCE, "[]", now, null);
-        store.submit(List.of(Transitions.newSchedule("s", "bean.export", "()void", hourly, now, "n1", "key", 1)));
-        start("s");
-        succeedAfter(1, "s");
-        start("s");
+    void aRunIsComparedWithEarlierRunsWhoseTasksAreDeleted() {
+        submitAndStart("bean.export", "monthly");
 
-        assertThat(foundAfter(30)).isEmpty();
-        assertThat(foundAfter(1)).containsExactly("s on n2");
-    }
-
-    @Test
-    void slowAfterSetsTheThresholdAlsoForRunsThatAreInNoStore() {
-        unstored.add(new TaskExecutor.AttemptSummary("bean.mail", "fired", 1, "n1", Duration.ofSeconds(6)));
-
-        assertThat(foundAfter(0)).containsExactly("fired on n1");
+        assertThat(foundAfter(60)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("monthly on n2");
     }
 }

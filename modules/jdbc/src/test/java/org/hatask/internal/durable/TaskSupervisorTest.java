@@ -16,16 +16,15 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
-import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -156,7 +155,7 @@ class TaskSupervisorTest {
         supervisor.supervise();
 
         assertThat(task("RERUN").state()).isEqualTo(TaskState.PENDING);
-        assertThat(task("FAIL").dueAt()).isAfter(store.now().plusSeconds(30));
+        assertThat(task("FAIL").state()).isEqualTo(TaskState.FAILED);
         assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
     }
 
@@ -174,15 +173,11 @@ class TaskSupervisorTest {
     private void startSchedules() {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
-            Recurrence always = Recurrence.create(
-                    List.of(Timing.atRate(Duration.ofSeconds(1))),
-                    ZoneOffset.UTC,
-                    Misfire.RUN_ONCE,
-                    "[]",
-                    store.now(),
-                    Duration.ZERO);
+
             String id = onNodeLoss.name();
-            store.submit(List.of(Transitions.newSchedule(id, "task", "()void", always, store.now(), "a", id, 1)));
+            store.submit(List.of(
+                    TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1)
+                            .withSchedule(new ScheduledRun(id, store.now()))));
             change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
             change(task(id).started(store.now(), 0, onNodeLoss));
         }

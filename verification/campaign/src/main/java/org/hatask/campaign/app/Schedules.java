@@ -28,7 +28,7 @@ class Schedules {
         Thread thread = new Thread(
                 () -> {
                     for (int i = 0; i < SECONDS.length * SCHEDULES_PER_PERIOD; i++) {
-                        while (!tryPut("schedule " + i, SECONDS[i % SECONDS.length])) {
+                        while (!tryPut("schedule-" + i, SECONDS[i % SECONDS.length])) {
                             LockSupport.parkNanos(PAUSE_NANOS);
                         }
                     }
@@ -41,7 +41,7 @@ class Schedules {
     private boolean tryPut(String id, int seconds) {
         try {
             Timing timing = Timing.cron("*/" + seconds + " * * * * *", ZoneOffset.UTC);
-            schedules.put(Tasks.SCHEDULED, id, timing, seconds);
+            schedules.put(Tasks.SCHEDULED, id, timing, id, seconds);
             return true;
         } catch (TaskStoreException e) {
             return false;

@@ -1,6 +1,5 @@
 package org.hatask.campaign.app;
 
-import java.time.Instant;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.Delivery;
@@ -101,12 +100,11 @@ class Tasks {
             delivery = Delivery.DURABLE,
             timeout = "4s",
             retry = @Retry(maxAttempts = 20, delay = "50ms", maxDelay = "500ms"))
-    public void scheduled(int everySeconds) throws InterruptedException {
-        String[] run = TaskContext.current().taskId().split("@");
+    public void scheduled(String schedule, int everySeconds) throws InterruptedException {
         events.record(
                 "planned",
-                run[0],
-                Instant.parse(run[1]).getEpochSecond(),
+                schedule,
+                TaskContext.current().scheduledTime().orElseThrow().getEpochSecond(),
                 everySeconds,
                 TaskContext.current().attempt());
         Thread.sleep(random(1, 40));

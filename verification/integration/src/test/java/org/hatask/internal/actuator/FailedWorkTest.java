@@ -62,7 +62,6 @@ class FailedWorkTest {
             }
         }
 
-        /** Too frequent for a stored schedule, so Spring's scheduler starts it. */
         @Scheduled(fixedDelay = 50)
         @HaTask(name = "tick")
         public void tick() {
@@ -213,13 +212,13 @@ class FailedWorkTest {
     }
 
     @Test
-    void aFailedRunWithoutAStoredScheduleIsReportedOnTheMaster(CapturedOutput output) {
+    void aFailedRunOfAFrequentScheduleIsReported(CapturedOutput output) {
         String master = cluster.master().id();
         tickBroken = true;
         await().untilAsserted(() ->
                 assertThat(concerns(master)).singleElement().asString().contains("the clock stands"));
         await().untilAsserted(() ->
-                assertThat(lines(output, "ERROR", "scheduled task")).isNotEmpty());
+                assertThat(lines(output, "ERROR", "Scheduled run")).isNotEmpty());
         assertThat(output).contains("the clock stands", "Jobs.tick(");
 
         tickBroken = false;
@@ -228,7 +227,7 @@ class FailedWorkTest {
 
     @Test
     @Proof
-    void aLaterRunResolvesTheFailedRunsOfADurableTaskWithoutAStoredSchedule() {
+    void aLaterRunResolvesTheFailedRunsOfADurableTask() {
         durableTickBroken = true;
         await().untilAsserted(() ->
                 assertThat(concerns("n1")).singleElement().asString().contains("the bell is silent"));

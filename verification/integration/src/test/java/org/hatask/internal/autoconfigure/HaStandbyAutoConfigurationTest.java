@@ -3,7 +3,6 @@ package org.hatask.internal.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.awaitility.Awaitility.await;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.content;
 import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.status;
@@ -48,6 +47,7 @@ import org.springframework.context.support.SimpleThreadScope;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -371,9 +371,9 @@ class HaStandbyAutoConfigurationTest {
             // Calls to the target bean are dispatched too.
             PerCall bean = context.getBean("scopedTarget.perCall", PerCall.class);
             assertThat(bean.call()).isEqualTo(5);
-            // Spring schedules the target bean directly. Those runs are still dispatched, and count only on a master.
-            ThreadPoolTaskScheduler scheduler = context.getBean(ThreadPoolTaskScheduler.class);
-            await().until(() -> scheduler.getScheduledThreadPoolExecutor().getCompletedTaskCount() > 3);
+            // Spring must not schedule the target bean, whose calls would bypass the cluster.
+            assertThat(context.getBean(ScheduledTaskHolder.class).getScheduledTasks())
+                    .isEmpty();
             assertThat(MADE).hasValue(0);
         });
     }

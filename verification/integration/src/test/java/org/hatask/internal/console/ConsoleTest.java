@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -911,10 +910,8 @@ class ConsoleTest {
         nodes.start(Batched.class, "batches", "ha.cluster=nightly");
         try {
             TaskManager manager = nodes.bean("batches", TaskManager.class);
-            String record = await().until(() -> manager.schedules().record("books.nightly", ""), Optional::isPresent)
-                    .orElseThrow()
-                    .id();
-            manager.schedules().run("books.nightly", "", null);
+            await().until(() ->
+                    manager.schedules().run("books.nightly", "", null).isPresent());
             open("batches", "schedules");
             browser.awaitText("#schedules", "BATCH RUNNING", "not before the batch has finished");
             judge("running-batch");
@@ -923,8 +920,10 @@ class ConsoleTest {
 
             browser.awaitText("#schedules", "PARTS FAILED");
             browser.awaitTrue("document.querySelector('.strip g.bad') && !document.querySelector('.strip g.ok')");
-            search(record + "@2026-01-01T02:00:00Z");
-            browser.awaitText("#by-schedule", "books.nightly");
+            String record =
+                    manager.schedules().view("books.nightly", "").orElseThrow().lastRunId();
+            search(record);
+            browser.awaitText("#by-id", "books.nightly");
             search(manager.batches().findByParent(record).orElseThrow().id());
             browser.click("#by-batch a");
             browser.click("#failures tbody th a");

@@ -93,7 +93,9 @@ class DeploymentDayIT extends ProcessTest {
         assertThat(ids("confirm")).doesNotHaveDuplicates().hasSize(orders.get());
         assertThatEachTimeRanOnce("tick", 2, end);
         assertThatEachTimeRanOnce("report", 60, end);
-        assertThat(count("ha_task_history WHERE state <> 'SUCCEEDED'")).isZero();
+        // A run that waits under a name that some nodes lack is cancelled, and submitted again under their name.
+        assertThat(count("ha_task_history WHERE state <> 'SUCCEEDED' AND NOT (task = 'beat' AND state = 'CANCELLED')"))
+                .isZero();
     }
 
     private void startLongJobs() {

@@ -63,13 +63,16 @@ record ProofRuns(
     }
 
     private void countScheduled(List<String> words) {
+        // The name of the task, the period, the number of the schedule and the planned time.
+        String[] name = words.get(1).split("-");
         boolean begins = words.get(0).equals("begin");
         ScheduledRun run = new ScheduledRun(
-                Integer.parseInt(words.get(1).substring(ProofTasks.SCHEDULED.length() + 1)),
+                Integer.parseInt(name[1]),
                 begins ? Long.parseLong(words.get(2)) : Long.MAX_VALUE,
                 begins ? List.of(words.get(4)) : List.of());
-        String[] id = words.get(3).split("@");
-        schedules.computeIfAbsent(id[0], task -> new TreeMap<>()).merge(Instant.parse(id[1]), run, ScheduledRun::and);
+        schedules
+                .computeIfAbsent(name[2], task -> new TreeMap<>())
+                .merge(Instant.ofEpochSecond(Long.parseLong(name[3])), run, ScheduledRun::and);
     }
 
     int begun(String task, int number) {

@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,11 +17,11 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.Simulation;
-import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.TestScheduler;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.StoreUnavailableException;
@@ -32,7 +31,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 /**
  * A schedule of a simulated cluster that is due every second. Each planned time must get one run, or be covered by a catch-up run. With
  * {@code onNodeLoss = RERUN} a run is repeated until the run succeeds or is parked. With {@code FAIL} no run is repeated, and runs never
- * overlap. The nodes have several versions. Leases, supervisors and records are real, and the threads of a node are simulated.
+ * overlap. The nodes have several versions. Leases, supervisors and schedulers are real. The tables and the threads of a node are simulated.
  */
 public final class SimulatedSchedule {
 
@@ -66,7 +65,8 @@ public final class SimulatedSchedule {
     private final Simulation simulation;
     private final Consumer<String> violations;
     private final Consumer<String> eventLog;
-    private final MemoryTaskStore store;
+    private final SimulatedTaskStore database;
+    private final TaskStore store;
     private final NodeLoss onNodeLoss;
     private final List<Worker> workers = new ArrayList<>();
 
@@ -89,7 +89,8 @@ public final class SimulatedSchedule {
         this.eventLog = eventLog;
         this.onNodeLoss = simulation.chance(0.5) ? NodeLoss.RERUN : NodeLoss.FAIL;
         InstantSource time = () -> Instant.EPOCH.plusNanos(simulation.now());
-        this.store = new MemoryTaskStore(time.withZone(ZoneOffset.UTC), 1000);
+        this.database = new SimulatedTaskStore(time);
+        this.store = database.connect(() -> true);
     }
 
     /** Adds a worker for the node of this process. */
@@ -102,9 +103,7 @@ public final class SimulatedSchedule {
 
     /** Disconnects the process from the task store, or reconnects the process. */
     public void cutOff(SimulatedProcess process, boolean now) {
-        workers.stream()
-                .filter(worker -> worker.process == process)
-                .forEach(worker -> worker.connection.set(now ? NetworkState.DISCONNECTED : NetworkState.CONNECTED));
+        workers.stream().filter(worker -> worker.process == process).forEach(worker -> worker.isCutOff = now);
     }
 
     /** Checks that the schedule is running after a quiet period. Returns the problem, or null. */
@@ -115,15 +114,15 @@ public final class SimulatedSchedule {
     }
 
     private void onRunStarted(Worker worker, TaskRecord run) {
-        Instant planned = Recurrence.of(run).next();
+        Instant planned = run.schedule().scheduledFor();
         eventLog.accept(worker + " starts the run planned for " + planned);
-        if (TaskRuns.runAttempt(run) > 1) {
+        if (run.attempt() > 1) {
             if (onNodeLoss == NodeLoss.FAIL || !planned.equals(unfinished)) {
                 violations.accept(worker + " repeats the run for " + planned);
             }
             return;
         }
-        long failed = Recurrence.of(run).totals().failed();
+        long failed = worker.scheduler.failedRuns(run.task());
         if (unfinished != null && failed == failedRuns) {
             violations.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
         }
@@ -141,23 +140,22 @@ public final class SimulatedSchedule {
 
         private final SimulatedProcess process;
         private final ClusterState cluster;
-        private final FlakyStore connection = new FlakyStore(store);
+        private boolean isCutOff;
+        private final TaskStore workerStore = database.connect(() -> !isCutOff);
         private final WorkerLease lease;
         private final TaskSupervisor supervisor;
         private final TaskDefinition job;
-        private final DeclaredSchedules declared;
+        private final TestScheduler scheduler;
 
-        /** The running task. The next field is the task's start time. */
+        /** The running task. */
         private @Nullable TaskRecord run;
 
-        private long startedNanos;
         private int ticks;
 
         Worker(SimulatedProcess process, ClusterState cluster) {
             this.process = process;
             this.cluster = cluster;
             Node self = cluster.view().self();
-            TaskStore workerStore = connection.store();
             lease = new WorkerLease(
                     workerStore,
                     new TaskStoreMonitor(process.clock()),
@@ -167,14 +165,14 @@ public final class SimulatedSchedule {
                     this::checkLease);
             supervisor = new TaskSupervisor(
                     workerStore,
-                    EngineInternals.writer(workerStore),
+                    (before, after) -> workerStore.replace(after),
                     lease,
                     process::nanoTime,
                     event -> {},
                     () -> {},
                     task -> false);
             job = VERSIONS.get(started++ % VERSIONS.size());
-            declared = new SchedulingNode(workerStore, cluster, event -> {}, job).declared;
+            scheduler = new TestScheduler(workerStore, cluster, event -> {}, job);
         }
 
         void start() {
@@ -188,8 +186,8 @@ public final class SimulatedSchedule {
             }
             checkLease();
             try {
-                declared.reconcile();
                 supervisor.supervise();
+                scheduler.runRound();
                 claim();
             } catch (StoreUnavailableException e) {
                 // The next tick retries.
@@ -207,8 +205,8 @@ public final class SimulatedSchedule {
             if (held == null) {
                 return;
             }
-            Instant now = TaskRuns.startedAt(held).plusNanos(process.nanoTime() - startedNanos);
-            if (!lease.isHeldBy(held.lease().worker()) && TaskRuns.mayRunElsewhere(held, now.plusSeconds(1))) {
+
+            if (!lease.isHeldBy(held.lease().worker())) {
                 eventLog.accept(this + " stops its run");
                 run = null;
                 // The lease may still be renewed under the same worker id, and then no supervisor releases the run.
@@ -243,10 +241,9 @@ public final class SimulatedSchedule {
                     Duration.ofSeconds(1),
                     1,
                     false);
-            for (TaskRecord claimed : connection.store().claim(request)) {
+            for (TaskRecord claimed : workerStore.claim(request)) {
                 onRunStarted(this, claimed);
                 run = claimed;
-                startedNanos = process.nanoTime();
                 Duration most = simulation.chance(0.1) ? LONGEST_RUN : Duration.ofMillis(1500);
                 later(simulation.between(Duration.ZERO, most), () -> finish(claimed));
             }
@@ -261,8 +258,6 @@ public final class SimulatedSchedule {
 
         private void write(TaskRecord ended, boolean succeeded) {
             try {
-                // As ChangeWriter does: other nodes may have changed the declarations during the run.
-                TaskStore workerStore = connection.store();
                 List<Boolean> written = workerStore.replace(workerStore.find(List.of(ended.id())).stream()
                         .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
                         .map(kept -> succeeded

@@ -33,7 +33,7 @@ export const scheduleView = {
     if (data === null) {
       return empty('This schedule is not stored. It was removed, or the nodes run it without the task store. In that case, the log has its errors.');
     }
-    return data && [details(data, now), runs(data.schedule, now), failure(data.record), attempts(data.record.history, now)];
+    return data && [details(data, now), runs(data.schedule, now), data.record && failure(data.record), data.record && attempts(data.record.history, now)];
   },
 };
 
@@ -51,8 +51,7 @@ function list({ schedules, paused, cutOff }, name, now) {
       schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error)),
     actionCell(mainCommands(schedule, paused.includes(schedule.task)))));
   return section({ id: 'schedules', title: name ? `Schedules of ${name}` : 'All schedules', note: cutOff && `the first ${number(schedules.length)}` },
-    rows.length === 0 && cutOff ? empty('This name has no schedule among the first thousand schedules. Further schedules are not searched.')
-      : rows.length === 0 ? empty('No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.')
+    rows.length === 0 ? empty('No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.')
       : table('Schedules', ['Schedule', 'Next', 'Last run', '#Runs', 'Recent runs', commandsColumn], rows));
 }
 
@@ -108,8 +107,8 @@ function details({ schedule, record }, now) {
     'Last run': lastRun(schedule, now),
     Runs: totals(schedule, now),
     'Misfire policy': schedule.misfire,
-    Progress: record.task.progress,
-    'Started batch': record.startedBatch && link(batchUrl(record.startedBatch), record.startedBatch),
+    Progress: record?.task.progress,
+    'Started batch': record?.startedBatch && link(batchUrl(record.startedBatch), record.startedBatch),
     'This name': [link(url('tasks', { name: schedule.task }), 'Last hour and tasks'), ' · ', link(url('schedules', { name: schedule.task }), 'Schedules')],
   }));
 }

@@ -1,16 +1,14 @@
-// The view that shows which task, batch or scheduled run has the search text as its id or key, and which names contain the text.
+// The view that shows which task or batch has the search text as its id or key, and which names contain the text.
 
 import { read } from './console.actuator.js';
 import { chips, empty, link, section } from './console.parts.js';
-import { batchUrl, scheduleUrl, url } from './console.route.js';
+import { batchUrl, url } from './console.route.js';
 import { taskTable } from './console.task.js';
 
 const PAGE = 20;
 /** The endpoint refuses to search for a longer key. */
 const MAX_KEY = 200;
 const BATCH_ID = /^batch-[0-9a-f]+$/;
-/** The id of a scheduled run starts with the id of the schedule's record. */
-const RUN_ID = /^([\w-]+)@(\d{4}-|ordered-)/;
 
 export const searchView = {
   title: ({ q = '' }) => `Search for ${q}`,
@@ -19,17 +17,15 @@ export const searchView = {
     byId: await read('/durable', { id: q }),
     byKey: q.length <= MAX_KEY && await read('/durable', { key: q, limit: PAGE }),
     batch: BATCH_ID.test(q) && await read(`/batches/${q}`),
-    run: RUN_ID.test(q) && await read(`/durable/${RUN_ID.exec(q)[1]}`),
   },
   render: ({ report, params: { q = '' }, data, now }) => data && results(report, q, data, now),
 };
 
-function results(report, text, { byId, byKey, batch, run }, now) {
+function results(report, text, { byId, byKey, batch }, now) {
   const names = [...new Set([...report.tasks.map(task => task.name), ...Object.keys(byId?.byTask ?? {})])]
     .filter(name => name.toLowerCase().includes(text.toLowerCase())).sort();
   const sections = [
     batch && section({ id: 'by-batch', title: 'Batch with this id' }, link(batchUrl(batch.batch.id), batch.batch.id)),
-    run?.schedule !== undefined && section({ id: 'by-schedule', title: 'Schedule of this run' }, link(scheduleUrl(run.task.task, run.schedule), run.task.task)),
     byId?.tasks.length > 0 && section({ id: 'by-id', title: 'Task with this id' }, taskTable(byId.tasks, now)),
     names.length > 0 && section({ id: 'by-name', title: 'Names' }, chips('Names', names.map(name => ({ text: name, href: url('tasks', { name }) })))),
     byKey?.tasks?.length > 0 && section(

@@ -11,7 +11,7 @@ export const taskView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('tasks'), text: 'Tasks' }),
   load: ({ id }) => readSubject(`/durable/${encodeURIComponent(id)}`),
-  tools: ({ data }) => data && [stateBadge(data.task.state), data.schedule === undefined && taskCommands(data.task)],
+  tools: ({ data }) => data && [stateBadge(data.task.state), taskCommands(data.task)],
   render({ data, now }) {
     if (data === null) {
       return empty('There is no stored task with this id. A finished task is deleted when its retention ends.');
@@ -20,7 +20,7 @@ export const taskView = {
   },
 };
 
-/** Renders the latest error of a task or a schedule with its stack trace. */
+/** Renders the latest error of a task with its stack trace. */
 export function failure({ task, stackTrace }) {
   const rootCause = stackTrace?.match(/^Caused by: .*$/gm)?.at(-1);
   return Boolean(task.error || stackTrace) && section({ id: 'failure', title: 'Latest error' },
@@ -30,7 +30,7 @@ export function failure({ task, stackTrace }) {
     stackTrace && h('pre', { id: 'stack-trace', class: 'trace', tabindex: 0, role: 'region', 'aria-label': 'Stack trace' }, stackTrace));
 }
 
-/** Renders the attempts of a task or a schedule, the newest first. */
+/** Renders the attempts of a task, the newest first. */
 export function attempts(history, now) {
   const hasTraces = history.some(attempt => attempt.traceId);
   const rows = [...history].reverse().map(({ number, nodeId, epoch, startedAt, endedAt, end, error, traceId }) =>
@@ -47,11 +47,12 @@ export function attempts(history, now) {
       : table('Attempts', ['Attempt', 'Outcome', 'Node', 'Started', '#Took', 'Error', hasTraces && 'Trace id'], rows));
 }
 
-function details({ task, signature, nodeDeaths, cancelRequested, hasCheckpoint, batch, startedBatch, schedule }, now) {
+function details({ task, signature, nodeDeaths, cancelRequested, hasCheckpoint, batch, startedBatch, schedule, scheduledFor }, now) {
   const keyLink = key => key && link(url('tasks', { key, state: 'all' }), key);
   return section({ id: 'details', title: 'Details' }, facts({
     Name: link(url('tasks', { name: task.task }), task.task),
     Schedule: schedule !== undefined && link(scheduleUrl(task.task, schedule), schedule || task.task),
+    'Scheduled for': scheduledFor && moment(scheduledFor, now),
     Submitted: `${moment(task.submittedAt, now)} by ${task.submittedBy}`,
     Due: !task.endedAt && moment(task.dueAt, now),
     Expires: task.expiresAt && moment(task.expiresAt, now),

@@ -91,7 +91,7 @@ export function unresolvedCount({ failures }) {
 function nameTools(name, { byTask, paused }) {
   const forName = (verb, effect) => command({ verb, subject: name, effect, path: '/durable', body: () => ({ task: name }) });
   return [
-    !(name in byTask) && link(url('schedules', { name }), 'Schedules of this name'),
+    link(url('schedules', { name }), 'Schedules of this name'),
     paused.includes(name) ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
       : name in byTask && forName('Pause', 'No task of this name starts until you resume the name. Running tasks continue, and new tasks are stored.'),
   ];
@@ -124,7 +124,7 @@ function storeNote(durable) {
 
 // ---- Errors
 
-/** Renders links to the failed schedules, which count as failures of a name but are in no list of tasks. */
+/** Renders links to the schedules whose runs have failed. */
 function failedSchedules({ failures }, ofName, name) {
   const all = ofName?.length > 0 ? ofName.map(({ task, id }) => ({ task, schedule: id }))
     : failures.filter(({ task, schedule }) => typeof schedule === 'string' && (!name || task === name));

@@ -6,7 +6,7 @@ import java.util.Objects;
 
 /**
  * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}. A <em>run</em> is the execution
- * of a task with all its attempts. A schedule has one run for each scheduled time.
+ * of a task with all its attempts.
  *
  * @param task the name of the task
  * @param id the id of the stored task

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#POISON}),
  *     because its node was shutting down or has survived
  * @param traceId the id of the attempt's trace; null without a tracer, and for an attempt that has succeeded or was lost
- * @param scheduledTime the planned time of the run, if this attempt was the last one of a scheduled run; otherwise null
  */
 public record TaskAttempt(
         int number,
@@ -33,8 +32,7 @@ public record TaskAttempt(
         @Nullable String error,
         NodeLoss onNodeLoss,
         boolean excused,
-        @Nullable String traceId,
-        @Nullable Instant scheduledTime) {
+        @Nullable String traceId) {
 
     private static final int MAX_TRACE_ID = 100;
 
@@ -65,13 +63,12 @@ public record TaskAttempt(
 
     /** Creates an attempt that has just started. */
     public static TaskAttempt started(int number, String nodeId, long epoch, Instant now, NodeLoss onNodeLoss) {
-        return new TaskAttempt(number, nodeId, epoch, now, null, null, null, onNodeLoss, false, null, null);
+        return new TaskAttempt(number, nodeId, epoch, now, null, null, null, onNodeLoss, false, null);
     }
 
     /** Returns this attempt with an outcome, and with an error message unless that is null. */
     public TaskAttempt ended(Instant now, End outcome, @Nullable String message) {
-        return new TaskAttempt(
-                number, nodeId, epoch, startedAt, now, outcome, message, onNodeLoss, excused, traceId, scheduledTime);
+        return new TaskAttempt(number, nodeId, epoch, startedAt, now, outcome, message, onNodeLoss, excused, traceId);
     }
 
     /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */

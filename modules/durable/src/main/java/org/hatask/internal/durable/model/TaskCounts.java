@@ -1,31 +1,23 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the numbers of stored tasks.
  *
- * @param byTask the counts by name and state, without zeros and without {@linkplain TaskRecord#belongsToSchedule schedules}
- * @param claimedSchedules the number of schedules that are LEASED or RUNNING, by name and without zeros
+ * @param byTask the counts by name and state, without zeros
  * @param oldestDueByTask the longest time for which a waiting task has been due, for each name that has a due task
  * @param unreadable the number of corrupt records, plus the unfinished tasks for which this node has no encryption key
  */
 public record TaskCounts(
-        Map<String, Map<TaskState, Long>> byTask,
-        Map<String, Long> claimedSchedules,
-        Map<String, Duration> oldestDueByTask,
-        long unreadable) {
+        Map<String, Map<TaskState, Long>> byTask, Map<String, Duration> oldestDueByTask, long unreadable) {
 
     /** The count at which a store may stop counting the tasks of one name and state. This value means "at least this many". */
     public static final int CAP = 10_000;
@@ -37,27 +29,7 @@ public record TaskCounts(
 
     public TaskCounts {
         byTask = Collections.unmodifiableMap(new TreeMap<>(byTask));
-        claimedSchedules = Map.copyOf(claimedSchedules);
         oldestDueByTask = Map.copyOf(oldestDueByTask);
-    }
-
-    /** Counts the tasks, for a store that has them in memory. */
-    public static TaskCounts of(Collection<TaskRecord> tasks, Instant now, long unreadable) {
-        return new TaskCounts(
-                tasks.stream()
-                        .filter(task -> !task.belongsToSchedule())
-                        .collect(Collectors.groupingBy(
-                                TaskRecord::task, Collectors.groupingBy(TaskRecord::state, Collectors.counting()))),
-                tasks.stream()
-                        .filter(task -> task.belongsToSchedule() && task.state().isHeld())
-                        .collect(Collectors.groupingBy(TaskRecord::task, Collectors.counting())),
-                tasks.stream()
-                        .filter(task -> task.isDue(now))
-                        .collect(Collectors.toMap(
-                                TaskRecord::task,
-                                task -> Duration.between(task.dueAt(), now),
-                                BinaryOperator.maxBy(Duration::compareTo))),
-                unreadable);
     }
 
     /** Returns the longest time for which a task with one of the selected names has been due, or null if no such task is due. */

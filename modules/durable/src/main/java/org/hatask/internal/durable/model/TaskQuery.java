@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param states the states, or empty for all states
  * @param key a {@linkplain TaskFlow#key task key} or an idempotency key, of at most {@value #MAX_KEY} characters; null for all tasks. If
  *     several tasks have had one idempotency key, a store need only find the task that owns the key
- * @param withSchedules whether the page also contains the records that have a recurrence
  * @param after the position of the last task on the previous page, or null for the first page
  * @param atMost the page size, 1 to {@value #MAX}
  */
@@ -21,7 +20,6 @@ public record TaskQuery(
         @Nullable String task,
         Set<TaskState> states,
         @Nullable String key,
-        boolean withSchedules,
         @Nullable Position after,
         int atMost) {
 
@@ -42,15 +40,14 @@ public record TaskQuery(
         }
     }
 
-    /** Selects tasks with any key, and no schedules. */
+    /** Selects tasks with any key. */
     public TaskQuery(@Nullable String task, Set<TaskState> states, @Nullable Position after, int atMost) {
-        this(task, states, null, false, after, atMost);
+        this(task, states, null, after, atMost);
     }
 
     /** Returns whether the task belongs in the list. */
     public boolean matches(TaskRecord candidate) {
-        return (!candidate.belongsToSchedule() || withSchedules && candidate.recurrence() != null)
-                && (key == null || key.equals(candidate.flow().key()) || key.equals(candidate.key()))
+        return (key == null || key.equals(candidate.flow().key()) || key.equals(candidate.key()))
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
                 && (after == null || after.isBefore(candidate));

@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments, checkpoint
  * and result are opaque texts of any Unicode characters.
  *
- * <p>An <em>attempt</em> is one try to execute the method on one node. A <em>schedule</em> is a task that runs
- * repeatedly, and each of its <em>runs</em> may need several attempts. {@link TaskStore} defines <em>worker</em> and
+ * <p>An <em>attempt</em> is one try to execute the method on one node. {@link TaskStore} defines <em>worker</em> and
  * <em>claim</em>.
  *
  * @param id the unique id of the task
@@ -33,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param dueAt the earliest start of the next attempt
  * @param expiresAt the end of the time to live, or null; see {@link #latestStart}
  * @param maxAttempts how many attempts may fail or time out
- * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry or a new run
- *     of the schedule followed them
+ * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
  * @param failures how many attempts have failed or timed out after those earlier attempts
  * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
  * @param lease the worker that has claimed the task; null unless the task is LEASED or RUNNING
@@ -49,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * @param failedAt when a run failed permanently or was parked; null if none did, a run for the same or a later time
  *     succeeded, or an operator dismissed the failure. While this time is set, the failure is <em>unresolved</em>: the
  *     cluster status reports it, and retention does not delete the task
- * @param recurrence makes the task a schedule, which waits for its next time after a run; null for any other task
+ * @param schedule the schedule that has submitted the task; null for any other task
  * @param flow the key and the priority
  * @param onFailure an opaque line of text that describes the failure handler, for nodes that do not declare the handler; null if the
  *     task has none
@@ -79,21 +77,12 @@ public record TaskRecord(
         @Nullable TaskFailure failure,
         @Nullable Instant endedAt,
         @Nullable Instant failedAt,
-        @Nullable StoredRecurrence recurrence,
+        @Nullable ScheduledRun schedule,
         TaskFlow flow,
         @Nullable String onFailure) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
-
-    /**
-     * The prefix of the signature of a {@linkplain #hasDormantSignature dormant} schedule. No node has such a
-     * signature, so no node claims the record.
-     */
-    public static final String DORMANT_PREFIX = "dormant:";
-
-    /** The idempotency key of a schedule. If the schedule has an id, a space and the id follow. */
-    public static final String SCHEDULE_KEY = "@scheduled";
 
     /** The maximum length of a progress text, in characters. */
     public static final int MAX_PROGRESS = 200;
@@ -201,12 +190,9 @@ public record TaskRecord(
         return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT) && !dueAt.isAfter(now) && !isOutdated(now);
     }
 
-    /**
-     * Returns whether this is the record of a schedule, which lists and counts of tasks omit. A removed schedule has no recurrence, and
-     * its record is CANCELLED.
-     */
-    public boolean belongsToSchedule() {
-        return recurrence != null || state == TaskState.CANCELLED && (key + " ").startsWith(SCHEDULE_KEY + " ");
+    /** Returns whether other work waits for the end of this task, so that an attempt must never outlast its claim. */
+    public boolean isExclusive() {
+        return schedule != null;
     }
 
     /** Returns whether the task waits and its time to live is over. */
@@ -226,11 +212,6 @@ public record TaskRecord(
         return last != null && last.number() > attemptsBefore && last.wasInterruptedOrLost() ? null : expiresAt;
     }
 
-    /** Returns whether this is a schedule that keeps its state but does not run, because no node declares it under this name. */
-    public boolean hasDormantSignature() {
-        return signature.startsWith(DORMANT_PREFIX);
-    }
-
     /**
      * Returns the task as claimed by a worker, in the state LEASED. A store calls this through {@link ClaimRequest#claim}.
      *
@@ -238,7 +219,7 @@ public record TaskRecord(
      */
     public TaskRecord leasedTo(Lease holder) {
         require(TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(version, TaskState.LEASED, holder, attempts, flow, onFailure);
+        return with(version, TaskState.LEASED, holder, attempts, schedule, flow, onFailure);
     }
 
     /**
@@ -255,22 +236,27 @@ public record TaskRecord(
             // Drops the second attempt, because the first one is always kept.
             newAttempts.remove(1);
         }
-        return with(version, TaskState.RUNNING, lease, newAttempts, flow, onFailure);
+        return with(version, TaskState.RUNNING, lease, newAttempts, schedule, flow, onFailure);
     }
 
     /** Returns the same record with another version. */
     public TaskRecord withVersion(long newVersion) {
-        return with(newVersion, state, lease, attempts, flow, onFailure);
+        return with(newVersion, state, lease, attempts, schedule, flow, onFailure);
+    }
+
+    /** Returns the same record as the run of a schedule. */
+    public TaskRecord withSchedule(ScheduledRun run) {
+        return with(version, state, lease, attempts, run, flow, onFailure);
     }
 
     /** Returns the same record with another key or priority. */
     public TaskRecord withFlow(TaskFlow newFlow) {
-        return with(version, state, lease, attempts, newFlow, onFailure);
+        return with(version, state, lease, attempts, schedule, newFlow, onFailure);
     }
 
     /** Returns the same record with another description of its failure handler, or with null for none. */
     public TaskRecord withOnFailure(@Nullable String newOnFailure) {
-        return with(version, state, lease, attempts, flow, newOnFailure);
+        return with(version, state, lease, attempts, schedule, flow, newOnFailure);
     }
 
     /**
@@ -304,7 +290,7 @@ public record TaskRecord(
                 failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
                 endedAt,
                 failedAt,
-                recurrence == null ? null : new StoredRecurrence(recurrence.rule(), ""),
+                schedule,
                 flow.summary(),
                 onFailure);
     }
@@ -356,6 +342,7 @@ public record TaskRecord(
             TaskState newState,
             @Nullable Lease newLease,
             List<TaskAttempt> newAttempts,
+            @Nullable ScheduledRun newSchedule,
             TaskFlow newFlow,
             @Nullable String newOnFailure) {
         return new TaskRecord(
@@ -383,7 +370,7 @@ public record TaskRecord(
                 failure,
                 endedAt,
                 failedAt,
-                recurrence,
+                newSchedule,
                 newFlow,
                 newOnFailure);
     }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.hatask.BatchState;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
  * see {@link #replace(List)}.
  *
- * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method. A <em>schedule</em> is a
- * task that runs repeatedly. A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
+ * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method.
+ * A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
  * worker <em>claims</em> a task to reserve the task for itself. The registration has a <em>lease</em>: it expires
  * unless the node renews it, and other workers may then take over the claimed tasks.
  *
@@ -239,8 +240,8 @@ public interface TaskStore extends AutoCloseable {
     /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);
 
-    /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that have a recurrence, the last submitted first. */
-    List<TaskRecord> schedules(int atMost);
+    /** Returns the store of the schedules, which uses the same connections. Does not block. */
+    ScheduleStore schedules();
 
     /** Returns the oldest {@linkplain TaskRecord#failedAt unresolved failures} of each task name, in no order. Polled by every node. */
     List<FailedRun> failedRuns(int atMostPerName);

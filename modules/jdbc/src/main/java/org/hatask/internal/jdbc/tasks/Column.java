@@ -12,7 +12,6 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.KeyHash;
-import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
@@ -44,6 +43,14 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
             number(POSITION, task -> null),
             text("predecessor", task -> task.flow().predecessor()),
+            text(
+                    "schedule_id",
+                    task -> task.schedule() == null ? null : task.schedule().scheduleId()),
+            number(
+                    "scheduled_for",
+                    task -> task.schedule() == null
+                            ? null
+                            : millis(task.schedule().scheduledFor())),
             text("arguments", TaskRecord::arguments),
             text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
 
@@ -71,9 +78,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text(
-                    "recurrence",
-                    task -> task.recurrence() == null ? null : TaskJson.writeRecurrence(Recurrence.of(task))),
             text(EncryptedColumns.UPDATE_KEY, task -> null),
             text("lane", LaneTables::laneColumn),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
@@ -123,14 +127,14 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /**
      * Returns the SQL that selects the column for a {@linkplain TaskRecord#summary summary}, which omits the large
-     * serialized values. In a failure or recurrence that value comes last, so the start of the column is enough.
+     * serialized values. In a failure that value comes last, so the start of the column is enough.
      */
     String summary() {
         return switch (name) {
             case "arguments" -> "'' AS arguments";
             case "result" -> "NULL AS result";
             case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
-            case "failure", "recurrence", KeyText.COLUMN -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
+            case "failure", KeyText.COLUMN -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
             default -> name;
         };
     }

@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
@@ -35,11 +36,11 @@ final class EncryptedColumns {
     static final String DETAILS_KEY = "details_key";
 
     /** The columns that are encrypted. */
-    static final List<String> NAMES = List.of(
-            "arguments", KeyText.COLUMN, "attempts", "progress", "checkpoint", "result", "failure", "recurrence");
+    static final List<String> NAMES =
+            List.of("arguments", KeyText.COLUMN, "attempts", "progress", "checkpoint", "result", "failure");
 
     /**
-     * Separates the two encrypted parts of a failure, recurrence or task key: first a summary of limited size,
+     * Separates the two encrypted parts of a failure or task key: first a summary of limited size,
      * then the whole value. A list of tasks thus needs only the start of the column.
      */
     private static final char SUMMARY_END = ':';
@@ -47,10 +48,18 @@ final class EncryptedColumns {
     private static final String SUMMARY_COLUMN_SUFFIX = " summary";
 
     /** The immutable columns of a row that identify the task to which a value belongs. */
-    record RowIdentity(String id, String task, @Nullable String idempotencyKey) {
+    record RowIdentity(
+            String id,
+            String task,
+            @Nullable String idempotencyKey,
+            @Nullable ScheduledRun schedule) {
 
         static RowIdentity of(ResultSet row) throws SQLException {
-            return new RowIdentity(row.getString("id"), row.getString("task"), row.getString("idempotency_key"));
+            return new RowIdentity(
+                    row.getString("id"),
+                    row.getString("task"),
+                    row.getString("idempotency_key"),
+                    TaskRows.schedule(row));
         }
 
         /**
@@ -58,7 +67,9 @@ final class EncryptedColumns {
          * unambiguous.
          */
         String associatedData(String column) {
-            return column + "/" + id.length() + "/" + task.length() + "/" + id + task
+            String run =
+                    schedule == null ? "" : TaskJson.toJson(List.of(schedule.scheduleId(), schedule.scheduledFor()));
+            return run + column + "/" + id.length() + "/" + task.length() + "/" + id + task
                     + (idempotencyKey == null ? "" : "/" + idempotencyKey);
         }
     }
@@ -110,7 +121,8 @@ final class EncryptedColumns {
             return currentKey();
         }
         return NAMES.contains(column.name())
-                ? encrypt(new RowIdentity(task.id(), task.task(), task.key()), column.name(), (String) value)
+                ? encrypt(new RowIdentity(task.id(), task.task(), task.key(), task.schedule()), column.name(), (String)
+                        value)
                 : value;
     }
 
@@ -181,7 +193,21 @@ final class EncryptedColumns {
                 : decrypt(keyId, "details/" + row.getString("id"), "details", stored);
     }
 
-    private String decrypt(String keyId, String associatedData, String column, String base64) {
+    /** Returns the id of the key of new values; null if this node does not encrypt. */
+    @Nullable
+    String keyForWriting() {
+        return mode == Mode.OFF ? null : currentKey();
+    }
+
+    /** Returns the parameter for a text, encrypted if this node encrypts. */
+    Object seal(String associatedData, @Nullable String value) {
+        return mode == Mode.OFF || value == null
+                ? SqlSession.nullable(value, Types.VARCHAR)
+                : encrypt(associatedData, value);
+    }
+
+    /** @throws IllegalArgumentException if the value fails authentication */
+    String decrypt(String keyId, String associatedData, String column, String base64) {
         return sealer.open(keyId, associatedData, decode(base64))
                 .map(value -> new String(value, StandardCharsets.UTF_8))
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -206,14 +232,10 @@ final class EncryptedColumns {
     }
 
     private static boolean hasSummary(String column) {
-        return column.equals("failure") || column.equals("recurrence") || column.equals(KeyText.COLUMN);
+        return column.equals("failure") || column.equals(KeyText.COLUMN);
     }
 
     private static String summary(String column, String value) {
-        return switch (column) {
-            case "failure" -> TaskJson.failureWithoutError(value);
-            case "recurrence" -> TaskJson.recurrenceWithoutArguments(value);
-            default -> KeyText.summary(value);
-        };
+        return column.equals("failure") ? TaskJson.failureWithoutError(value) : KeyText.summary(value);
     }
 }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Supports changes of the encryption key. Re-encrypts the rows that have an older key or none, and counts the open
- * (unfinished) tasks for which this node has no key.
+ * (unfinished) tasks and the schedules for which this node has no key.
  *
  * <p>A <em>pass</em> scans the rows from the first id to the last, one limited batch at a time. A node is <em>in
  * transition</em> if it has several keys or accepts unencrypted rows. A pass then covers each {@link Table}
@@ -41,8 +41,9 @@ final class EncryptionKeyScan {
     private static final String NEXT_ROWS =
             "{first :atMost SELECT cluster, id, {keyIds} FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
 
-    private static final String READ_VALUES = "SELECT id, task, idempotency_key, version, arguments_key, update_key, "
-            + String.join(", ", EncryptedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
+    private static final String READ_VALUES =
+            "SELECT id, task, idempotency_key, schedule_id, scheduled_for, version, arguments_key, update_key, "
+                    + String.join(", ", EncryptedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
 
     private static final String WRITE_VALUES = "UPDATE {table} SET "
             + EncryptedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
@@ -67,6 +68,7 @@ final class EncryptionKeyScan {
     }
 
     private final TaskStoreConnections connections;
+    private final ScheduleTable schedules;
     private final JdbcStoreSettings settings;
     private final LongSupplier nanoTime;
     private final boolean inTransition;
@@ -87,7 +89,8 @@ final class EncryptionKeyScan {
             @Nullable String arguments,
             @Nullable String update) {}
 
-    EncryptionKeyScan(TaskStoreConnections connections, LongSupplier nanoTime) {
+    EncryptionKeyScan(TaskStoreConnections connections, ScheduleTable schedules, LongSupplier nanoTime) {
+        this.schedules = schedules;
         this.connections = connections;
         this.settings = connections.settings();
         this.nanoTime = nanoTime;
@@ -108,6 +111,10 @@ final class EncryptionKeyScan {
             return false;
         }
         dueNanos = start + PAUSE.toNanos();
+        if (table == Table.TASKS && lastId.isEmpty() && reencryptSchedules()) {
+            dueNanos = start;
+            return true;
+        }
         List<RowKeyIds> rows = connections.query(
                 inCurrentTable(NEXT_ROWS),
                 Map.of("after", lastId, "atMost", READ_PER_BATCH),
@@ -128,6 +135,14 @@ final class EncryptionKeyScan {
             dueNanos = start;
         }
         return inTransition;
+    }
+
+    /** Re-encrypts a batch of schedules, with which a pass starts. Returns whether more may be left. */
+    private boolean reencryptSchedules() {
+        int rewritten =
+                inTransition && settings.encryption().mode() != Mode.OFF ? schedules.reencrypt(REWRITTEN_PER_BATCH) : 0;
+        outdatedInPass += rewritten;
+        return rewritten == REWRITTEN_PER_BATCH;
     }
 
     /** Counts or re-encrypts the rows. Returns false if the limit of rewrites was reached before the last row. */
@@ -198,6 +213,7 @@ final class EncryptionKeyScan {
     }
 
     private void finishPass() {
+        withoutKeyInPass += schedules.countWithoutKey();
         updateWithoutKey(withoutKeyInPass);
         boolean complete = outdatedInPass == 0 && withoutKeyInPass == 0;
         if (inTransition

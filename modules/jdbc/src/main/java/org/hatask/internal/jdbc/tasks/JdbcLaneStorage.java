@@ -34,7 +34,7 @@ final class JdbcLaneStorage implements LaneStorage<SQLException> {
 
     private static final String CANDIDATE = """
             SELECT # AS slot, id, version, CASE WHEN lane = :lane# THEN 1 ELSE 0 END AS in_lane, due_at, place,
-                   CASE WHEN recurrence IS NULL THEN 0 ELSE 1 END AS is_schedule, predecessor,
+                   predecessor,
                    CASE WHEN task = :task# AND %s THEN 1 ELSE 0 END AS claimable
             FROM {tasks} t
             """.formatted(JdbcClaim.claimable(":signature#", ":leftToOthers#"));
@@ -54,7 +54,7 @@ final class JdbcLaneStorage implements LaneStorage<SQLException> {
     private static final String HEADS = """
             ({first 1 %1$s {index order} %2$s})
             UNION ALL
-            ({first 1 SELECT # AS slot, id, version, 0 AS in_lane, due_at, place, 0 AS is_schedule, predecessor, 0 AS claimable
+            ({first 1 SELECT # AS slot, id, version, 0 AS in_lane, due_at, place, predecessor, 0 AS claimable
               FROM {history} {index history_order} %2$s})
             """.formatted(CANDIDATE, """
                     WHERE cluster = {cluster} AND key_hash = :key# AND task = :task# AND open_place >= 0
@@ -169,7 +169,6 @@ final class JdbcLaneStorage implements LaneStorage<SQLException> {
                 row.getInt("in_lane") == 1,
                 row.getLong("due_at"),
                 row.getLong("place"),
-                row.getInt("is_schedule") == 1,
                 row.getString("predecessor"),
                 row.getInt("claimable") == 1);
     }

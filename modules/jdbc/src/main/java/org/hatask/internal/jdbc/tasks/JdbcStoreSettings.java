@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.time.Duration;
+import java.util.Map;
 import org.hatask.internal.jdbc.Schema;
 
 /**
@@ -39,6 +40,11 @@ public record JdbcStoreSettings(
 
     /** Returns the definition of the task tables, which can create and check them. */
     public Schema schema() {
-        return new Schema("org/hatask/durable/jdbc", DEFAULT_TABLE, table);
+        return new Schema("org/hatask/durable/jdbc", DEFAULT_TABLE, table, Map.of("ha_schedule", scheduleTable()));
+    }
+
+    /** Returns the name of the task table with the suffix {@code _schedule}, which replaces a suffix {@code _task}. */
+    String scheduleTable() {
+        return table.replaceFirst("_task$", "") + "_schedule";
     }
 }

@@ -35,6 +35,7 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
 import org.hatask.internal.jdbc.ConnectionSource;
@@ -95,7 +96,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
             ORDER BY {h2 cluster,} worker {limit 2147483647}
             """;
 
-    private static final String PAYLOAD_BYTES = Stream.of("arguments", "checkpoint", "failure", "recurrence")
+    private static final String PAYLOAD_BYTES = Stream.of("arguments", "checkpoint", "failure")
             .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
             .collect(Collectors.joining(" + "));
 
@@ -129,6 +130,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private final OverrideTable overrides;
     private final ActivityTable activity;
     private final JdbcFlowControl flowControl;
+    private final ScheduleTable schedules;
     private final BatchTables batches;
     private final BatchQueries batchQueries;
     private final ClaimDispatcher claims;
@@ -173,7 +175,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
         quarantine = new CorruptRowQuarantine(connections);
         history = new TaskHistory(connections, quarantine);
         updates = new TaskUpdates(connections, history, quarantine);
-        keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), System::nanoTime) : reserved.keyScan;
+        schedules = new ScheduleTable(connections, transaction, updates);
+        keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), schedules, System::nanoTime) : reserved.keyScan;
         vacuum = forWorker ? new VacuumWatch(pools.requests()) : reserved.vacuum;
         overrides = new OverrideTable(connections);
         activity = new ActivityTable(connections);
@@ -579,7 +582,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     @Override
     public TaskCounts counts() {
-        return queries.counts(withoutKey() + batchQueries.countUnreadable());
+        return queries.counts(withoutKey() + batchQueries.countUnreadable() + schedules.countQuarantined());
     }
 
     @Override
@@ -593,8 +596,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     }
 
     @Override
-    public List<TaskRecord> schedules(int atMost) {
-        return queries.schedules(atMost);
+    public ScheduleStore schedules() {
+        return schedules;
     }
 
     @Override

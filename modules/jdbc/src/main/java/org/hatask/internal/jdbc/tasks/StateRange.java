@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes one range of the index that lists and counts tasks: the rows of one task name that have the same value in
- * the generated column {@code state_group}. That value, the <em>group</em>, is usually the task's state. Schedules
- * (recurring tasks) have their own groups, so that they are found without reading other tasks, and no query reads
- * the group of removed schedules. The states of a claimed task, LEASED and RUNNING, share the group HELD, so that
+ * the generated column {@code state_group}. That value, the <em>group</em>, is usually the task's state.
+ * The states of a claimed task, LEASED and RUNNING, share the group HELD, so that
  * starting a claimed task changes no index. Rows with an invalid state have the group UNKNOWN.
  *
  * @param inHistory whether the range is in the history table
@@ -29,32 +28,22 @@ record StateRange(
         @Nullable String filter) {
 
     private static final String HELD = "HELD";
-    private static final StateRange SCHEDULE_PENDING =
-            new StateRange(false, "SCHEDULE_PENDING", TaskState.PENDING, null);
-    private static final StateRange SCHEDULE_RETRY_WAIT =
-            new StateRange(false, "SCHEDULE_RETRY_WAIT", TaskState.RETRY_WAIT, null);
-
-    /** The ranges that contain all schedules. */
-    static final List<StateRange> SCHEDULES =
-            List.of(SCHEDULE_PENDING, SCHEDULE_RETRY_WAIT, new StateRange(false, HELD, null, "recurrence IS NOT NULL"));
 
     /** The ranges that contain the quarantined rows. */
     static final List<StateRange> UNKNOWN_RANGES =
             List.of(new StateRange(false, "UNKNOWN", null, null), new StateRange(true, "UNKNOWN", null, null));
 
-    /** The ranges that are counted: all tasks, including corrupt ones, and the claimed schedules. */
+    /** The ranges that are counted: all tasks, including corrupt ones. */
     static final List<StateRange> COUNTED_RANGES = Stream.of(
-                    of(Set.of(), false).stream().filter(range -> !range.group.equals(HELD)),
+                    of(Set.of()).stream().filter(range -> !range.group.equals(HELD)),
                     Stream.of(new StateRange(false, HELD, null, null)),
                     UNKNOWN_RANGES.stream())
             .flatMap(ranges -> ranges)
             .toList();
 
-    /** Returns the SQL for the state of a row, which is null for a claimed schedule. A constant lets the database count in the index alone. */
+    /** Returns the SQL for the state of a row. A constant lets the database count in the index alone. */
     String countedState() {
-        return state != null
-                ? "'" + state + "'"
-                : group.equals(HELD) ? "CASE WHEN recurrence IS NULL THEN state END" : "state";
+        return state != null ? "'" + state + "'" : "state";
     }
 
     /** Returns a query for the newest rows of this range, with the parameters {@code task} and {@code atMost}. */
@@ -90,7 +79,7 @@ record StateRange(
     }
 
     /** Returns the ranges of the tasks in these states, or in any valid state if the set is empty. */
-    static List<StateRange> of(Set<TaskState> states, boolean withSchedules) {
+    static List<StateRange> of(Set<TaskState> states) {
         List<StateRange> ranges = new ArrayList<>();
         for (TaskState state : TaskState.values()) {
             if (!states.isEmpty() && !states.contains(state)) {
@@ -98,18 +87,10 @@ record StateRange(
             }
             ranges.add(
                     state.isHeld()
-                            ? new StateRange(
-                                    false,
-                                    HELD,
-                                    state,
-                                    "state = '" + state + "'" + (withSchedules ? "" : " AND recurrence IS NULL"))
+                            ? new StateRange(false, HELD, state, "state = '" + state + "'")
                             : new StateRange(false, state.name(), state, null));
             if (state.isFinal()) {
                 ranges.add(new StateRange(true, state.name(), state, null));
-            } else if (withSchedules && state == TaskState.PENDING) {
-                ranges.add(SCHEDULE_PENDING);
-            } else if (withSchedules && state == TaskState.RETRY_WAIT) {
-                ranges.add(SCHEDULE_RETRY_WAIT);
             }
         }
         return ranges;

@@ -159,18 +159,13 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /** @param otherUnreadable the number of unreadable records that the states of the tasks do not show */
     TaskCounts counts(long otherUnreadable) {
-        record Count(@Nullable String state, long tasks) {}
+        record Count(String state, long tasks) {}
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
-        Map<String, Long> claimedSchedules = new HashMap<>();
         long unreadable = otherUnreadable;
         for (String task : names()) {
             Map<String, ?> parameters = Map.of("task", task, "atMost", TaskCounts.CAP);
             for (Count count :
                     connections.query(COUNTS, parameters, row -> new Count(row.getString(1), row.getLong(2)))) {
-                if (count.state() == null) {
-                    claimedSchedules.put(OneLine.of(task), count.tasks());
-                    continue;
-                }
                 Optional<TaskState> state = TaskRows.state(count.state());
                 if (state.isPresent()) {
                     byTask.computeIfAbsent(OneLine.of(task), any -> new EnumMap<>(TaskState.class))
@@ -181,7 +176,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 }
             }
         }
-        return new TaskCounts(byTask, claimedSchedules, oldestDue(), unreadable);
+        return new TaskCounts(byTask, oldestDue(), unreadable);
     }
 
     private Map<String, Duration> oldestDue() {
@@ -313,7 +308,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     List<TaskRecord> list(TaskQuery query) {
         List<String> names = query.task() == null ? names() : List.of(query.task());
-        List<StateRange> ranges = StateRange.of(query.states(), query.withSchedules());
+        List<StateRange> ranges = StateRange.of(query.states());
         String key = query.key();
         List<TaskRecord> page = list(names, ranges, key, query::matches, query.after(), query.atMost());
         if (key == null) {
@@ -328,10 +323,6 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 .sorted(Comparator.comparing(IndexEntry::of, NEWEST_FIRST))
                 .limit(query.atMost())
                 .toList();
-    }
-
-    List<TaskRecord> schedules(int atMost) {
-        return list(names(), StateRange.SCHEDULES, null, task -> task.recurrence() != null, null, atMost);
     }
 
     /**

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -157,7 +157,6 @@ final class TaskRows {
         List<TaskAttempt> attempts =
                 attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", withPayloads)));
         String failure = encryptedColumns.read(row, "failure", withPayloads);
-        String recurrence = encryptedColumns.read(row, "recurrence", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
                 version,
@@ -183,9 +182,7 @@ final class TaskRows {
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),
-                recurrence == null
-                        ? null
-                        : require(TaskJson.readRecurrence(recurrence).map(Recurrence::toStored), "its recurrence"),
+                schedule(row),
                 new TaskFlow(
                         KeyText.read(encryptedColumns.read(row, KeyText.COLUMN, withPayloads)),
                         row.getInt("priority"),
@@ -200,6 +197,13 @@ final class TaskRows {
 
     private static <T> T require(Optional<T> value, String description) {
         return value.orElseThrow(() -> new IllegalArgumentException(description + " cannot be read"));
+    }
+
+    static @Nullable ScheduledRun schedule(ResultSet row) throws SQLException {
+        String id = row.getString("schedule_id");
+        return id == null
+                ? null
+                : new ScheduledRun(id, require(Optional.ofNullable(time(row, "scheduled_for")), "its scheduled time"));
     }
 
     private static @Nullable Lease lease(ResultSet row) throws SQLException {

@@ -10,6 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
+import org.springframework.util.StringUtils;
 
 /**
  * Defines the {@linkplain SqlDialect placeholders} that the statements of the task store share, and checks the
@@ -39,6 +40,7 @@ final class TaskTables {
             "SELECT cluster, id, version, state, owner, created_at, check_at, details, details_key FROM {batches} WHERE 1 = 0",
             "SELECT cluster, id, version, details, details_key FROM {chunks} WHERE 1 = 0",
             "SELECT cluster, minute_start, source, figures FROM {activity} WHERE 1 = 0",
+            ScheduleTable.SELECT + " AND 1 = 0",
             "SELECT cluster FROM {lock} WHERE 1 = 0",
             "SELECT cluster, limit_name, concurrency, rate_count, rate_period FROM {overrides} WHERE 1 = 0");
 
@@ -64,6 +66,8 @@ final class TaskTables {
                 database,
                 table,
                 Map.ofEntries(
+                        Map.entry("schedules", settings.scheduleTable()),
+ Map.entry("scheduleIndex", StringUtils.unqualify(settings.scheduleTable())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),
                         Map.entry("keys", table + "_key"),
@@ -89,6 +93,7 @@ final class TaskTables {
                                 "decryptable",
                                 encrypted.condition(EncryptedColumns.ARGUMENTS_KEY, EncryptedColumns.UPDATE_KEY)),
                         Map.entry("decryptableDetails", encrypted.condition(EncryptedColumns.DETAILS_KEY)),
+                        Map.entry("decryptableSchedule", encrypted.condition("encryption_key")),
                         Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {now})")));
     }
 

@@ -106,17 +106,21 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         return List.of(results);
     }
 
-    /** Writes the tasks in the given transaction, and skips those with an outdated version. Finished tasks move to the history later. */
-    void replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
+    /**
+     * Writes the tasks in the given transaction, and skips those with an outdated version. Finished tasks move to the history later.
+     *
+     * @return whether all tasks were written
+     */
+    boolean replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
         List<TaskRecord> sorted =
                 changed.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
         LaneSignals.write(session, sorted);
         List<Boolean> written = lockAndUpdate(session, sorted);
+        boolean all = true;
         for (int i = 0; i < sorted.size(); i++) {
-            if (!written.get(i)) {
-                history.moveBack(session, sorted.get(i));
-            }
+            all &= written.get(i) || history.moveBack(session, sorted.get(i));
         }
+        return all;
     }
 
     private List<Boolean> writeToTaskTable(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {

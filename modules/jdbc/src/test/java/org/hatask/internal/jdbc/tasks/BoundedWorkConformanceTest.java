@@ -9,7 +9,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,16 +19,12 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.assertj.core.api.SoftAssertions;
 import org.hatask.BatchState;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.Timing;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.KeyHash;
-import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
@@ -118,15 +113,12 @@ abstract class BoundedWorkConformanceTest {
                                 + TaskJson.writeAttempts(
                                         List.of(TaskAttempt.started(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
                                 + "'"));
-        measure("preparation", 1000, store -> {
+        measure("preparation", 2000, store -> {
             store.register("w.1", Duration.ofHours(1));
             store.register("w.2", Duration.ofHours(1));
             store.pause("bill");
-            Instant longAgo = Instant.ofEpochMilli(1);
-            Recurrence never = Recurrence.create(
-                    List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", store.now(), null);
-            store.submit(List.of(Transitions.newSchedule(
-                    "s", "mail", SIGNATURE, never, longAgo, "n1", EngineInternals.SCHEDULE_KEY, 1)));
+            IntStream.range(0, 500).forEach(i -> store.schedules()
+                    .insert(ScheduleTableConformanceTest.schedule("s" + i, store.now())));
         });
         if (statistics == Statistics.WHILE_SMALL) {
             analyze();
@@ -359,15 +351,18 @@ abstract class BoundedWorkConformanceTest {
         measure("page of a rare name", 200, store -> assertThat(store.list(new TaskQuery("none", Set.of(), null, 20)))
                 .isEmpty());
         measure("page of a rare key", 200, store -> assertThat(
-                        store.list(new TaskQuery(null, Set.of(), "rare", false, null, 20)))
+                        store.list(new TaskQuery(null, Set.of(), "rare", null, 20)))
                 .hasSize(3));
         measure("later page of a common key", 400, store -> assertThat(
-                        store.list(new TaskQuery(null, Set.of(), "common", false, middle, 20)))
+                        store.list(new TaskQuery(null, Set.of(), "common", middle, 20)))
                 .hasSize(20));
         measure("common key in another state", 200, store -> assertThat(store.list(
-                        new TaskQuery(null, Set.of(TaskState.PENDING, TaskState.FAILED), "common", false, null, 20)))
+                        new TaskQuery(null, Set.of(TaskState.PENDING, TaskState.FAILED), "common", null, 20)))
                 .isEmpty());
-        measure("schedules", 300, store -> assertThat(store.schedules(50)).hasSize(1));
+        measure("schedules", 300, store -> assertThat(store.schedules().list(null, 50))
+                .hasSize(50));
+        measure("due schedules", 300, store -> assertThat(store.schedules().poll(store.now(), "", 50))
+                .hasSize(50));
         // At most seven large ranges. MySQL counts a row again when it reads it from a derived table.
         int capped = 7 * (TaskCounts.CAP + 1000) * (database == Database.MYSQL ? 3 : 1);
         measure("counts", capped, store -> assertThat(store.counts().byTask().get("mail"))

@@ -7,7 +7,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -21,16 +20,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.BatchState;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
-import org.hatask.Timing;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
-import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -39,6 +36,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -58,7 +56,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
     private static final String SECRET = "IBAN-DE02";
     private static final String ARGUMENTS = "#context-" + SECRET + "\n[\"" + SECRET + "\"]";
-    private static final TaskQuery EVERYTHING = new TaskQuery(null, Set.of(), null, true, null, 100);
+    private static final TaskQuery EVERYTHING = new TaskQuery(null, Set.of(), null, null, 100);
 
     private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
     private HikariDataSource pool;
@@ -138,7 +136,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 .get(0);
     }
 
-    /** Stores a result, a failure, a running task, two equal schedules and a task due next month, all with the secret. */
+    /** Stores a result, a failure, a running task, two scheduled runs and a task due next month, all with the secret. */
     private static List<TaskRecord> fill(TaskStore to) {
         IntStream.range(0, 3).forEach(i -> submitSecret(to));
         List<TaskRecord> running = claim(to);
@@ -150,11 +148,11 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 Transitions.withProgress(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
         assertThat(to.replace(changed)).containsOnly(true);
         to.runMaintenance();
-        Recurrence monthly = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofDays(30))), ZoneOffset.UTC, Misfire.RUN_ONCE, ARGUMENTS, now, null);
-        List<TaskRecord> all = new ArrayList<>(to.submit(List.of(
-                Transitions.newSchedule("s1", "bill", SIGNATURE, monthly, now, "n1", "one", 1),
-                Transitions.newSchedule("s2", "bill", SIGNATURE, monthly, now, "n1", "two", 1))));
+        List<TaskRecord> all = new ArrayList<>(to.submit(Stream.of("s1", "s2")
+                .map(id -> TaskRecord.submitted(
+                                id, "bill", SIGNATURE, ARGUMENTS, now, "n1", id, Duration.ofDays(30), null, 1)
+                        .withSchedule(new ScheduledRun(id, now)))
+                .toList()));
         all.addAll(to.submit(List.of(
                 task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
         changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
@@ -385,5 +383,14 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(output).contains("All tasks in table ha_task and its history are encrypted with ha.security.key");
         assertHas(store, tasks);
         assertThat(column("arguments", foreign)).isEqualTo(foreignArguments);
+    }
+
+    @Nested
+    class ScheduleTableTest extends ScheduleTableConformanceTest {
+
+        @Override
+        JdbcTemplate jdbc() {
+            return jdbc;
+        }
     }
 }

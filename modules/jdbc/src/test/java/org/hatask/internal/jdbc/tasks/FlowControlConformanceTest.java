@@ -8,7 +8,6 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.failed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.failedForGood;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.schedule;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.LEASE;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.SIGNATURE;
@@ -258,18 +257,6 @@ public abstract class FlowControlConformanceTest {
         change(failed(claimOnly(tasks.get(0)), store.now(), THREW, Duration.ofHours(1)));
 
         assertThat(claim(10)).isEmpty();
-    }
-
-    @Test
-    void aScheduleDoesNotHaltItsKey() {
-        limits = List.of(ORDERED);
-        TaskRecord schedule = store.submit(List.of(schedule(keyed(task("mail").key("schedule"), "a", 0))))
-                .get(0);
-        succeed(claimOnly(submit(1, "mail", "a", 0).get(0)));
-
-        change(released(schedule, store.now()));
-
-        claimOnly(schedule);
     }
 
     @Test

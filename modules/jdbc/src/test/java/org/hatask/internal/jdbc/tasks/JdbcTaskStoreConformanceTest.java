@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,14 +30,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.hatask.Misfire;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
-import org.hatask.Timing;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
-import org.hatask.internal.durable.Recurrence;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
@@ -85,6 +81,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             "ha_task_override",
             "ha_task_batch",
             "ha_task_chunk",
+            "ha_schedule",
             "ha_task_activity",
             "ha_task_schema",
             "application");
@@ -592,20 +589,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void replacingRefusesAKeyThatPointsToAnotherTaskOrASchedule() {
+    void replacingRefusesAKeyThatPointsToAnotherTask() {
         TaskRecord other = replaceWaiting("other", "1");
         replaceWaiting("k", "1");
         jdbc.update("UPDATE ha_task_key SET id = ?", other.id());
-        Recurrence daily = Recurrence.create(
-                List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, Misfire.SKIP, "[]", newest.now(), null);
-        submit(Transitions.newSchedule("s", "mail", SIGNATURE, daily, newest.now(), "n1", "daily", 1));
 
         assertThatExceptionOfType(TaskStoreException.class)
                 .isThrownBy(() -> replaceWaiting("k", "2"))
                 .withMessageContaining("cannot be read");
-        assertThatExceptionOfType(TaskStoreException.class)
-                .isThrownBy(() -> replaceWaiting("daily", "2"))
-                .withMessageContaining("schedule");
         assertThat(find(other.id())).isEqualTo(other);
     }
 
@@ -999,23 +990,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void aCorruptRecurrenceIsQuarantinedAndFailsNeitherListsNorClaims() {
-        register("w.1");
-        TaskRecord listed = submit(task("mail").build(newest));
-        corrupt("ha_task", "recurrence = '{\"timings\":7}'", listed);
-        assertThat(newest.schedules(10)).isEmpty();
-
-        TaskRecord claimed = submit(task("mail").build(newest));
-        TaskRecord sound = submit(task("mail").build(newest));
-        corrupt("ha_task", "recurrence = '{'", claimed);
-
-        assertThat(newest.claim(request("w.1", ALL, 10)))
-                .extracting(TaskRecord::id)
-                .containsExactly(sound.id());
-        assertThat(newest.counts().unreadable()).isEqualTo(2);
-    }
-
-    @Test
     void quarantinedTasksAreListedIfTheyHaltAKey() {
         TaskFlow keyed = new TaskFlow("a", 0, true, null);
         TaskRecord waiting = submit(task("mail").build(newest).withFlow(keyed));
@@ -1173,6 +1147,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 "ha_task_override",
                 "ha_task_batch",
                 "ha_task_chunk",
+                "ha_schedule",
                 "ha_task_activity"
             })
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {
@@ -1255,7 +1230,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
         assertThat(jdbc.queryForList("SELECT version FROM " + table + "_schema", Integer.class))
-                .containsExactly(3);
+                .containsExactly(4);
     }
 
     @Test
@@ -1265,10 +1240,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThatExceptionOfType(TaskTablesException.class)
                 .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
                 .withMessageContaining("schema version [1]")
-                .withMessageContaining("needs version 3");
+                .withMessageContaining("needs version 4");
 
         jdbc.execute("ALTER TABLE ha_task_absent RENAME TO ha_task_override");
-        jdbc.update("INSERT INTO ha_task_schema VALUES (3)");
+        jdbc.update("INSERT INTO ha_task_schema VALUES (4)");
         assertThat(open(pool, settings()).paused()).isEmpty();
     }
 

@@ -59,7 +59,7 @@ class RowFuzz {
             new PropagatedContext(new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>()));
 
     /** The columns with a format of their own come first, so that the seeds keep their meaning when columns are added. */
-    private static final String FIRST = "'ARGUMENTS', 'RESULT', 'CHECKPOINT', 'FAILURE', 'ATTEMPTS', 'RECURRENCE'";
+    private static final String FIRST = "'ARGUMENTS', 'RESULT', 'CHECKPOINT', 'FAILURE', 'ATTEMPTS', 'PROGRESS'";
 
     private static HikariDataSource database;
     private static JdbcTemplate jdbc;
@@ -120,7 +120,6 @@ class RowFuzz {
 
         store.counts();
         store.waiting();
-        store.schedules(10).forEach(TaskRecord::view);
         store.list(new TaskQuery(null, EnumSet.allOf(TaskState.class), null, 10))
                 .forEach(TaskRecord::view);
         store.find(List.of("t1")).forEach(RowFuzz::decode);

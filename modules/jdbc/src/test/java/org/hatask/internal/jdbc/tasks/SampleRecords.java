@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Lease;
-import org.hatask.internal.durable.model.StoredRecurrence;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskAttempt.End;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -19,27 +18,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class SampleRecords {
 
-    /** A valid rule, because the built-in stores validate the rules of schedules. */
-    private static final String RULE = "{\"timings\":[{\"cron\":\"0 0 2 1 1 *\"}],\"zone\":\"Z\",\"misfire\":\"SKIP\","
-            + "\"next\":\"2100-01-01T02:00:00Z\",\"totals\":{\"runs\":0,\"failed\":0,\"missed\":0},\"paused\":false,"
-            + "\"declarations\":{\"all\":[],\"moves\":0}}";
-
     private SampleRecords() {}
-
-    static TaskRecord schedule(TaskRecord task) {
-        return edit(task, draft -> {
-            draft.recurrence = new StoredRecurrence(RULE, task.arguments());
-            draft.dueAt = Instant.parse("2100-01-01T02:00:00Z");
-        });
-    }
-
-    static TaskRecord removed(TaskRecord schedule, Instant now) {
-        return edit(cancel(schedule, now), draft -> draft.recurrence = null);
-    }
-
-    static TaskRecord dormant(TaskRecord task) {
-        return edit(task, draft -> draft.signature = TaskRecord.DORMANT_PREFIX + task.signature());
-    }
 
     static TaskRecord reported(TaskRecord task, String progress, String checkpoint) {
         return edit(task, draft -> {
@@ -137,7 +116,7 @@ final class SampleRecords {
                 draft.failure,
                 draft.endedAt,
                 draft.failedAt,
-                draft.recurrence,
+                task.schedule(),
                 task.flow(),
                 task.onFailure());
     }
@@ -173,9 +152,6 @@ final class SampleRecords {
         @Nullable
         Instant failedAt;
 
-        @Nullable
-        StoredRecurrence recurrence;
-
         Draft(TaskRecord task) {
             attempts = new ArrayList<>(task.attempts());
             signature = task.signature();
@@ -191,7 +167,6 @@ final class SampleRecords {
             failure = task.failure();
             endedAt = task.endedAt();
             failedAt = task.failedAt();
-            recurrence = task.recurrence();
         }
 
         Draft finishAttempt(Instant now, End end, @Nullable String message) {

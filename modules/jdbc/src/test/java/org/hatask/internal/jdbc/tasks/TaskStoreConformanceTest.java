@@ -5,16 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.cancel;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.dismissed;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.dormant;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.expired;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.failed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.interrupted;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.lost;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.removed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.reported;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.schedule;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
 
 import java.time.Duration;
@@ -170,18 +167,6 @@ public abstract class TaskStoreConformanceTest {
         try (OtherView other = new OtherView()) {
             assertThat(other.store.limitOverrides()).isEqualTo(Map.of("erp", slow, "ERP", new LimitOverride(1, null)));
         }
-    }
-
-    @Test
-    void aScheduleIsStoredUnchangedAndIsNotCountedBetweenItsRuns() {
-        TaskRecord task = schedule(task("mail").key("schedule").build(store));
-
-        TaskRecord kept = submit(task);
-
-        assertThat(kept.withVersion(0)).isEqualTo(task);
-        assertThat(store.find("mail", "schedule")).contains(kept);
-        assertThat(store.counts().byState()).containsEntry(TaskState.PENDING, 0L);
-        change(dormant(kept));
     }
 
     @Test
@@ -522,62 +507,6 @@ public abstract class TaskStoreConformanceTest {
         assertThat(find(failed.id())).isEqualTo(failed);
     }
 
-    @Test
-    void schedulesInAnyStateAreNeitherListedNorCountedAsTasks() {
-        register("w.1");
-        Instant now = store.now();
-        TaskRecord task = submit(task("mail").at(now.minusSeconds(9)).build(store));
-        List<TaskRecord> schedules = Stream.of("", " dormant", " running", " retrying", " removed")
-                .map(id -> submit(schedule(task("mail")
-                        .key(TaskRecord.SCHEDULE_KEY + id)
-                        .maxAttempts(2)
-                        .build(store))))
-                .toList();
-        Lease lease = new Lease("w.1", "n1");
-        change(dormant(schedules.get(1)));
-        TaskRecord running = change(schedules.get(2).leasedTo(lease).started(now, 0, NodeLoss.RERUN));
-        TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(failed(schedules.get(3).leasedTo(lease).started(now, 0, NodeLoss.RERUN), now, why, Duration.ofHours(1)));
-        change(removed(schedules.get(4), now));
-
-        for (int round = 0; round < 2; round++) {
-            assertThat(store.list(new TaskQuery(null, Set.of(), null, 1))).containsExactly(task.summary());
-            assertThat(store.counts().byTask()).isEqualTo(Map.of("mail", Map.of(TaskState.PENDING, 1L)));
-            store.runMaintenance();
-        }
-        assertThat(store.counts().claimedSchedules()).isEqualTo(Map.of("mail", 1L));
-        assertThat(store.list(new TaskQuery(null, Set.of(), null, true, null, 10)))
-                .hasSize(5);
-        assertThat(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, true, null, 10)))
-                .containsExactly(running.summary());
-    }
-
-    @Test
-    void schedulesAreListedInEveryStateWithoutOtherTasks() {
-        register("w.1");
-        Instant now = store.now();
-        List<TaskRecord> schedules = IntStream.range(0, 3)
-                .mapToObj(i -> submit(schedule(task("name" + i % 2)
-                        .at(now.minusSeconds(i))
-                        .key("schedule" + " " + i)
-                        .maxAttempts(2)
-                        .build(store))))
-                .toList();
-        Lease lease = new Lease("w.1", "n1");
-        TaskRecord leased = change(schedules.get(1).leasedTo(lease));
-        TaskRecord retrying = change(failed(
-                change(change(schedules.get(2).leasedTo(lease)).started(now, 0, NodeLoss.RERUN)),
-                now,
-                new TaskFailure(TaskFailure.Kind.THREW, "no", null),
-                Duration.ofHours(1)));
-        submit(task("name0").build(store));
-        change(submit(task("name0").build(store)).leasedTo(lease));
-
-        assertThat(store.schedules(10))
-                .containsExactly(schedules.get(0).summary(), leased.summary(), retrying.summary());
-        assertThat(store.schedules(1)).containsExactly(schedules.get(0).summary());
-    }
-
     // Claims
 
     @Test
@@ -866,13 +795,13 @@ public abstract class TaskStoreConformanceTest {
         submit(task("mail").key("other").build(store).withFlow(new TaskFlow(key + " ", 0, false, null)));
         store.runMaintenance();
 
-        assertThat(store.list(new TaskQuery(null, Set.of(), key, false, null, 2)))
+        assertThat(store.list(new TaskQuery(null, Set.of(), key, null, 2)))
                 .containsExactly(newest.summary(), both.summary());
-        assertThat(store.list(new TaskQuery(null, Set.of(), key, false, TaskQuery.Position.of(both), 10)))
+        assertThat(store.list(new TaskQuery(null, Set.of(), key, TaskQuery.Position.of(both), 10)))
                 .containsExactly(owner.summary(), finished.summary());
-        assertThat(store.list(new TaskQuery("mail", Set.of(TaskState.PENDING), key, false, null, 10)))
+        assertThat(store.list(new TaskQuery("mail", Set.of(TaskState.PENDING), key, null, 10)))
                 .containsExactly(both.summary());
-        assertThat(store.list(new TaskQuery(null, Set.of(), "shop\0", false, null, 10)))
+        assertThat(store.list(new TaskQuery(null, Set.of(), "shop\0", null, 10)))
                 .isEmpty();
     }
 

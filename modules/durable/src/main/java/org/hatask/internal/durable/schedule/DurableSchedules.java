@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.durable.schedule;
 
 import java.util.List;
 import java.util.Optional;
@@ -6,6 +6,9 @@ import java.util.function.Function;
 import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
 import org.hatask.Timing;
+import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.Transaction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,10 @@ public final class DurableSchedules implements HaSchedules {
             throw new IllegalArgumentException(
                     "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
         }
+        if (id.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException(
+                    "The id of a schedule must not contain the character NUL, which databases cannot store.");
+        }
         DurableTasks.CheckedCall call = tasks.checkScheduledCall(task, arguments);
         if (manager.limits().isOrdered(call.task().name())) {
             throw new IllegalArgumentException(
@@ -42,8 +49,8 @@ public final class DurableSchedules implements HaSchedules {
         }
         return write(
                 "schedule '" + id + "' of task " + task,
-                schedules -> schedules.prepare(call.task(), id, timing, call.arguments()),
-                schedules -> schedules.put(call.task(), id, timing, call.arguments()));
+                schedules -> schedules.prepare(call, id, timing),
+                schedules -> schedules.put(call, id, timing));
     }
 
     /** Writes immediately if no transaction is open. Otherwise returns the expected result, and writes after the commit. */
@@ -69,7 +76,9 @@ public final class DurableSchedules implements HaSchedules {
 
     @Override
     public List<HaSchedule> list() {
-        return manager.schedules().list(Integer.MAX_VALUE);
+        return manager.schedules().list(null, Integer.MAX_VALUE).stream()
+                .map(Schedules.ScheduleView::schedule)
+                .toList();
     }
 
     @Override
@@ -80,9 +89,8 @@ public final class DurableSchedules implements HaSchedules {
                     + " an operator can pause it.");
         }
         return write(
-                        "the removal of schedule '" + id + "' of task " + task,
-                        schedules -> schedules.find(task, id),
-                        schedules -> schedules.remove(task, id))
-                .isPresent();
+                "the removal of schedule '" + id + "' of task " + task,
+                schedules -> schedules.find(task, id).isPresent(),
+                schedules -> schedules.remove(task, id));
     }
 }

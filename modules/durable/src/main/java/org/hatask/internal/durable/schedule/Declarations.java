@@ -1,18 +1,21 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,17 +23,13 @@ import org.jspecify.annotations.Nullable;
  * are stored with the schedule, so that all nodes agree on the newest version.
  *
  * <p>During a rolling update, versions with different timings or task names run side by side. A <em>declaration</em> is the form that
- * the method has in one version. {@link DeclaredSchedules} maintains the declarations.
+ * the method has in one version.
  *
  * @param all the declarations in the order of their first appearance
- * @param movedTo the task name under which the schedule is now stored; null if the task record that holds these declarations is the
- *     schedule itself
- * @param moves a number that increases with every move of the schedule to another name. If two task records refer to each other, the
- *     one with the higher number holds the state of the schedule
  */
-public record Declarations(List<Declaration> all, @Nullable String movedTo, long moves) {
+public record Declarations(List<Declaration> all) {
 
-    static final Declarations NONE = new Declarations(List.of(), null, 0);
+    static final Declarations NONE = new Declarations(List.of());
 
     /** How long a declaration without nodes keeps its position, so that an old node that restarts does not count as a new version. */
     static final Duration RETENTION = Duration.ofMinutes(15);
@@ -68,6 +67,11 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
             if (names.isEmpty()) {
                 throw new IllegalArgumentException("A declaration needs the name of its task");
             }
+        }
+
+        /** Returns the declaration of one node. */
+        static Declaration of(TaskDefinition task, Node node, String settings) {
+            return new Declaration(task.names(), node.version(), settings, List.of(node.incarnation()), null);
         }
 
         boolean matches(Declaration other) {
@@ -115,21 +119,14 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
         if (retained.stream().noneMatch(ownDeclaration::matches)) {
             retained.add(ownDeclaration);
         }
-        return new Declarations(retained, movedTo, moves);
+        return new Declarations(retained);
     }
 
-    /** Removes the nodes that are not among these incarnations. */
-    Declarations retainNodes(Set<String> alive, Instant now) {
-        return new Declarations(
-                all.stream()
-                        .map(known -> known.withNodes(known.nodes().stream().filter(alive::contains), now))
-                        .toList(),
-                movedTo,
-                moves);
-    }
-
-    Declarations withMove(@Nullable String name, long newMoves) {
-        return new Declarations(all, name, newMoves);
+    /** Removes the nodes whose incarnation is not live. */
+    Declarations retainNodes(Predicate<String> isLive, Instant now) {
+        return new Declarations(all.stream()
+                .map(known -> known.withNodes(known.nodes().stream().filter(isLive), now))
+                .toList());
     }
 
     boolean hasNode(Set<String> incarnations) {
@@ -142,15 +139,6 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
                 .anyMatch(two -> !one.names().equals(two.names()) && !Collections.disjoint(one.nodes(), two.nodes())));
     }
 
-    /** Returns when the last declaration lost its last node. */
-    Instant endedAt() {
-        return all.stream()
-                .map(Declaration::endedAt)
-                .filter(Objects::nonNull)
-                .max(Comparator.naturalOrder())
-                .orElse(Instant.EPOCH);
-    }
-
     /**
      * Returns the declaration with live nodes that has the highest version. If the versions cannot be compared, returns the one that
      * appeared last.
@@ -158,6 +146,10 @@ public record Declarations(List<Declaration> all, @Nullable String movedTo, long
     Optional<Declaration> newest() {
         return activeDeclarations()
                 .reduce((earlier, later) -> isHigher(earlier.version(), later.version()) ? earlier : later);
+    }
+
+    boolean isNewest(Declaration declaration) {
+        return newest().filter(declaration::matches).isPresent();
     }
 
     /** Returns the name under which the schedule should be stored. Prefers a name that all live nodes have for the task. */

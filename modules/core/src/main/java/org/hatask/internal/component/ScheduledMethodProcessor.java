@@ -1,0 +1,105 @@
+package org.hatask.internal.component;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import org.hatask.internal.execute.Coroutines;
+import org.hatask.internal.execute.KotlinFunctions;
+import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.support.ScheduledMethodRunnable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Replaces Spring's {@code @Scheduled} processor. Leaves out the tasks, because the cluster runs their schedules, and runs the methods of a
+ * {@code @MasterOnly} bean in the context of that bean.
+ */
+public final class ScheduledMethodProcessor extends ScheduledAnnotationBeanPostProcessor {
+
+    /** The suspending function that {@link #processScheduled} is registering on this thread. */
+    private static final ThreadLocal<@Nullable Method> SUSPENDING = new ThreadLocal<>();
+
+    @Override
+    protected void processScheduled(Scheduled scheduled, Method method, Object bean) {
+        boolean isSuspending = KotlinFunctions.isSuspending(method);
+        // Spring rejects a method with parameters.
+        boolean isValid = method.getParameterCount() == (isSuspending ? 1 : 0);
+        if (isValid
+                && TaskDefinitionFactory.taskMethods(AopProxyUtils.ultimateTargetClass(bean))
+                        .contains(method)) {
+            return;
+        }
+        if (isValid && isSuspending && ComponentRun.scheduling(bean) != null) {
+            processSuspending(scheduled, method, bean);
+        } else {
+            super.processScheduled(scheduled, method, bean);
+        }
+    }
+
+    /** Lets a plain method stand in for a Kotlin {@code suspend} function, which Spring would schedule without {@link #createRunnable}. */
+    private void processSuspending(Scheduled scheduled, Method method, Object bean) {
+        SUSPENDING.set(method);
+        try {
+            super.processScheduled(scheduled, ClassUtils.getMethod(Object.class, "toString"), bean);
+        } finally {
+            SUSPENDING.remove();
+        }
+    }
+
+    @Override
+    protected Runnable createRunnable(Object target, Method method, @Nullable String qualifier) {
+        Method suspending = SUSPENDING.get();
+        ScheduledMethodRunnable runnable = suspending != null
+                ? new SuspendingRunnable(
+                        target, AopUtils.selectInvocableMethod(suspending, target.getClass()), qualifier)
+                : (ScheduledMethodRunnable) super.createRunnable(target, method, qualifier);
+        ComponentRun component = ComponentRun.scheduling(target);
+        if (component == null) {
+            return runnable;
+        }
+        // Code that lists scheduled methods checks for this type.
+        return new ScheduledMethodRunnable(runnable.getTarget(), runnable.getMethod()) {
+            @Override
+            public @Nullable String getQualifier() {
+                return runnable.getQualifier();
+            }
+
+            @Override
+            public void run() {
+                component.invokeScheduled(runnable.getMethod(), runnable);
+            }
+        };
+    }
+
+    /** Calls a {@code suspend} function and waits for its end. */
+    private static final class SuspendingRunnable extends ScheduledMethodRunnable {
+
+        private final @Nullable String qualifier;
+
+        SuspendingRunnable(Object target, Method method, @Nullable String qualifier) {
+            super(target, method);
+            this.qualifier = qualifier;
+            ReflectionUtils.makeAccessible(method);
+        }
+
+        @Override
+        public @Nullable String getQualifier() {
+            return qualifier;
+        }
+
+        @Override
+        public void run() {
+            try {
+                Coroutines.run(getMethod(), getTarget(), new Object[0]);
+            } catch (InvocationTargetException e) {
+                ReflectionUtils.rethrowRuntimeException(e.getTargetException());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,16 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+
+/**
+ * Identifies the schedule that has submitted a task.
+ *
+ * @param scheduleId the id among the schedules of the task; empty for {@code @Scheduled}
+ * @param scheduledFor the planned time of the run
+ */
+public record ScheduledRun(String scheduleId, Instant scheduledFor) {
+
+    public ScheduledRun {
+        scheduledFor = StoredValues.time(scheduledFor);
+    }
+}

@@ -1,0 +1,160 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.RecordCodec;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.durable.KeyHash;
+import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes each {@link CoordinatedSchedule}, and decides when a node that a record names is gone. A renamed task has a copy under
+ * each name, so that it shares one with the previous and with the next version. Requests block. Used by one thread, except for {@link
+ * #onProcessDied}.
+ */
+final class CoordinatedRecords {
+
+    private static final Logger log = LoggerFactory.getLogger(CoordinatedRecords.class);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private final Store store;
+    private final ClusterState cluster;
+
+    /** The {@code nanoTime} from which an incarnation that is not a member counts as gone. */
+    private final Map<String, Long> goneFrom = new HashMap<>();
+
+    private final Set<String> died = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The copies of one schedule, as they were read.
+     *
+     * @param schedule the content of the newest copy
+     * @param agree whether all copies exist and have that content
+     */
+    record Copies(
+            TaskDefinition task, List<@Nullable StoreRecord> records, CoordinatedSchedule schedule, boolean agree) {}
+
+    CoordinatedRecords(Store store, ClusterState cluster) {
+        this.store = store;
+        this.cluster = cluster;
+    }
+
+    /** Reads the records of the tasks in one request. Returns an empty list if this node is not in contact with the cluster. */
+    List<Copies> read(List<TaskDefinition> tasks) {
+        List<String> paths = tasks.stream()
+                .flatMap(task -> task.names().stream())
+                .map(this::path)
+                .toList();
+        StoreResponse response = request(session -> session.read(paths));
+        if (response == null) {
+            // The list of members may be outdated, so the waiting times start again.
+            goneFrom.clear();
+            return List.of();
+        }
+        List<Copies> found = new ArrayList<>();
+        int from = 0;
+        for (TaskDefinition task : tasks) {
+            found.add(parse(
+                    task, response.records().subList(from, from + task.names().size())));
+            from += task.names().size();
+        }
+        return found;
+    }
+
+    private static Copies parse(TaskDefinition task, List<@Nullable StoreRecord> records) {
+        byte[] newest = records.stream()
+                .filter(Objects::nonNull)
+                .max(Comparator.comparingLong(StoreRecord::revision))
+                .map(StoreRecord::value)
+                .orElse(null);
+        Optional<CoordinatedSchedule> schedule = RecordCodec.read(newest, CoordinatedSchedule.class);
+        if (newest != null && schedule.isEmpty()) {
+            log.warn(
+                    "The record of schedule {} in the coordination store is invalid, and is replaced. Check who writes to the store",
+                    task);
+        }
+        boolean agree = records.stream().allMatch(record -> record != null && Arrays.equals(record.value(), newest));
+        return new Copies(
+                task, records, schedule.orElseGet(() -> CoordinatedSchedule.create(task, List.of(), null)), agree);
+    }
+
+    /** Replaces all copies, unless one has changed since the read. After the result false, the write may still take effect. */
+    boolean write(Copies read, CoordinatedSchedule changed) {
+        byte[] value = RecordCodec.write(changed);
+        List<StoreWrite> writes = new ArrayList<>();
+        for (int i = 0; i < read.records().size(); i++) {
+            StoreRecord record = read.records().get(i);
+            String path = path(read.task().names().get(i));
+            writes.add(record == null ? StoreWrite.create(path, value) : StoreWrite.set(path, value, record.version()));
+        }
+        return request(session -> session.write(writes)) != null;
+    }
+
+    /** Uses a hash, because a task name may have any length and any characters. */
+    private String path(String name) {
+        return store.paths().schedules() + "/" + KeyHash.of(name);
+    }
+
+    /** Returns null unless the request succeeds in time. */
+    private @Nullable StoreResponse request(Function<StoreSession, CompletableFuture<StoreResponse>> request) {
+        StoreSession session = store.session();
+        if (session == null || !cluster.view().isJoined()) {
+            return null;
+        }
+        try {
+            StoreResponse response = request.apply(session).get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return response.isDone() ? response : null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            log.debug("A request for the records of schedules failed", e);
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether the incarnation may still execute a run. A node stops its runs after one session timeout without contact. So this is
+     * true for a member, and for one session timeout after this node has first missed the member.
+     */
+    boolean isLive(String incarnation) {
+        long now = store.loop().nanoTime();
+        if (died.contains(incarnation)) {
+            return false;
+        } else if (cluster.view().membersAndSelf().anyMatch(node -> node.incarnation()
+                .equals(incarnation))) {
+            goneFrom.remove(incarnation);
+            return true;
+        }
+        return now
+                        - goneFrom.computeIfAbsent(
+                                incarnation, any -> now + store.sessionTimeout().toNanos())
+                < 0;
+    }
+
+    void onProcessDied(String incarnation) {
+        died.add(incarnation);
+    }
+}

@@ -1,0 +1,187 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.hatask.NodeLoss;
+import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.dispatch.RetryPolicy;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskSupervisor;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the record of a declared schedule in the coordination store, and defines its changes. The component names are keys of the JSON.
+ *
+ * @param task the name of the task, for human readers
+ * @param storedBy the incarnations that run the schedule from a task store. No other node starts a run while there are any
+ * @param timetable null while the task store has the planned times
+ * @param declarations the nodes without a task store that declare the schedule
+ * @param run the unfinished run, which is for the next planned time; null between two runs
+ * @param busyUntil until when the last run has kept the next run from starting, or null
+ * @param failure the failure of the last run, until an operator dismisses it; null otherwise
+ */
+record CoordinatedSchedule(
+        String task,
+        List<String> storedBy,
+        @Nullable Timetable timetable,
+        Declarations declarations,
+        @Nullable OpenRun run,
+        @Nullable Instant busyUntil,
+        @Nullable RunFailure failure) {
+
+    /**
+     * A run that has not finished.
+     *
+     * @param owner the incarnation that executes the attempt; null while the run waits for its next attempt
+     * @param attempt the number of the last attempt
+     * @param failures how many attempts have failed or timed out
+     * @param nodeDeaths how many attempts were lost with their node
+     * @param dueAt the earliest start of the next attempt
+     */
+    record OpenRun(
+            @Nullable String owner, Instant startedAt, int attempt, int failures, int nodeDeaths, Instant dueAt) {
+
+        OpenRun {
+            startedAt = StoredTimes.normalize(startedAt);
+            dueAt = StoredTimes.normalize(dueAt);
+        }
+    }
+
+    record RunFailure(Instant at, String error) {
+
+        RunFailure {
+            at = StoredTimes.normalize(at);
+            error = OneLine.of(error, TaskFailure.MAX_MESSAGE);
+        }
+    }
+
+    CoordinatedSchedule {
+        storedBy = List.copyOf(storedBy);
+        busyUntil = busyUntil == null ? null : StoredTimes.normalize(busyUntil);
+        Objects.requireNonNull(declarations);
+        if (run != null && timetable == null) {
+            throw new IllegalArgumentException("A run needs a planned time");
+        }
+    }
+
+    static CoordinatedSchedule create(TaskDefinition task, List<String> storedBy, @Nullable Timetable timetable) {
+        return new CoordinatedSchedule(task.name(), storedBy, timetable, Declarations.NONE, null, null, null);
+    }
+
+    @Nullable
+    String owner() {
+        return run == null ? null : run.owner();
+    }
+
+    /** Returns when a node may start the next attempt. */
+    Instant dueAt() {
+        if (timetable == null || owner() != null || !storedBy.isEmpty()) {
+            return StoredTimes.NEVER;
+        }
+        return run != null ? run.dueAt() : timetable.next();
+    }
+
+    /** Adds the declaration of a node without a task store, and applies its timings if that declaration is the newest. */
+    CoordinatedSchedule declare(TaskDefinition definition, Node self, Predicate<String> isLive, Instant now) {
+        Declarations.Declaration own = Declarations.Declaration.of(
+                definition, self, definition.timings().toString());
+        Declarations live = declarations.withDeclaration(own, now).retainNodes(isLive, now);
+        // After nodes with a task store, the schedule is not new, and its last run may have been just now.
+        Duration initialDelay = storedBy.isEmpty() ? definition.initialDelay() : null;
+        Timetable times = timetable != null ? timetable : Timetable.create(definition.timings(), now, initialDelay);
+        if (live.isNewest(own)) {
+            times = times.withTimings(definition.timings(), now, run != null);
+        }
+        return new CoordinatedSchedule(task, List.of(), times, live, run, busyUntil, failure);
+    }
+
+    CoordinatedSchedule claim(String incarnation, Instant now) {
+        return withRun(
+                run == null || run.attempt() == 0
+                        ? new OpenRun(incarnation, now, 1, 0, 0, now)
+                        : new OpenRun(
+                                incarnation,
+                                run.startedAt(),
+                                run.attempt() + 1,
+                                run.failures(),
+                                run.nodeDeaths(),
+                                now));
+    }
+
+    /** Applies the outcome of the owner's attempt, with the rules of durable tasks. */
+    CoordinatedSchedule afterAttempt(TaskDefinition definition, Outcome outcome, Instant now) {
+        OpenRun open = Objects.requireNonNull(run);
+        RetryPolicy policy = new RetryPolicy(definition.retry());
+        if (outcome instanceof Outcome.Succeeded) {
+            return finish(definition, null, now);
+        } else if (outcome instanceof Outcome.Refused) {
+            return withRun(new OpenRun(
+                    null,
+                    open.startedAt(),
+                    open.attempt() - 1,
+                    open.failures(),
+                    open.nodeDeaths(),
+                    now.plusSeconds(1)));
+        } else if (outcome instanceof Outcome.Failed failed && failed.isLostCall()) {
+            return afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
+        } else if (outcome instanceof Outcome.Failed failed && !failed.isInterruptedCall()) {
+            return afterFailure(
+                    definition, policy.covers(failed), failed.error().toString(), now);
+        } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() != Outcome.Unknown.Cause.INTERRUPTED) {
+            boolean retryable =
+                    unknown.timedOut() && policy.covers(new TaskTimeoutException(unknown.reason(), task, "", "", null));
+            return afterFailure(definition, retryable, unknown.reason(), now);
+        }
+        return afterInterruption(
+                definition,
+                0,
+                "The run was interrupted, because its node stopped, or lost its role or its session.",
+                now);
+    }
+
+    private CoordinatedSchedule afterFailure(TaskDefinition definition, boolean retryable, String error, Instant now) {
+        OpenRun open = Objects.requireNonNull(run);
+        int failures = open.failures() + 1;
+        Instant retryAt = now.plus(new RetryPolicy(definition.retry()).pauseAfter(Math.max(1, failures)));
+        return retryable && failures < definition.retry().maxAttempts()
+                ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), failures, open.nodeDeaths(), retryAt))
+                : finish(definition, error, now);
+    }
+
+    /** @param deaths 1 if the attempt may have killed a node, otherwise 0 */
+    CoordinatedSchedule afterInterruption(TaskDefinition definition, int deaths, String reason, Instant now) {
+        OpenRun open = Objects.requireNonNull(run);
+        int nodeDeaths = open.nodeDeaths() + deaths;
+        return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < TaskSupervisor.DEATHS_TO_PARK
+                ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), nodeDeaths, now))
+                : finish(definition, reason, now);
+    }
+
+    /** Advances to the next planned time. Without an error, an earlier failure is resolved. */
+    CoordinatedSchedule finish(TaskDefinition definition, @Nullable String error, Instant now) {
+        Timetable advanced = Objects.requireNonNull(timetable)
+                .afterRun(definition.misfire(), Objects.requireNonNull(run).startedAt(), now);
+        RunFailure failed = error == null ? null : new RunFailure(now, error);
+        return new CoordinatedSchedule(task, storedBy, advanced, declarations, null, now, failed);
+    }
+
+    CoordinatedSchedule withFailure(@Nullable RunFailure newFailure) {
+        return new CoordinatedSchedule(task, storedBy, timetable, declarations, run, busyUntil, newFailure);
+    }
+
+    CoordinatedSchedule withStoredBy(List<String> incarnations) {
+        return new CoordinatedSchedule(task, incarnations, timetable, declarations, run, busyUntil, failure);
+    }
+
+    private CoordinatedSchedule withRun(OpenRun newRun) {
+        return new CoordinatedSchedule(task, storedBy, timetable, declarations, newRun, busyUntil, failure);
+    }
+}

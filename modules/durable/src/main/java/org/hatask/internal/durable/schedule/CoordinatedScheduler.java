@@ -1,0 +1,323 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.durable.TaskFailures;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Trace;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the declared schedules on a node without a task store. A node that has the role of a due task writes itself into the {@link
+ * CoordinatedSchedule} as the owner, and executes the attempt when it reads that record back. So a lost response needs no special handling.
+ *
+ * <p>One thread runs the rounds and owns the fields that are not thread-safe.
+ */
+public final class CoordinatedScheduler implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(CoordinatedScheduler.class);
+
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+
+    private final List<TaskDefinition> tasks;
+    private final TaskManager.DurableDependencies dependencies;
+    private final InstantSource clock;
+    private final CoordinatedRecords records;
+    private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-schedules-"));
+
+    /** The attempts of this node, until their outcome is stored or another node has taken over. */
+    private final Map<TaskDefinition, OwnAttempt> attempts = new ConcurrentHashMap<>();
+
+    private final Map<String, CoordinatedSchedule> lastRead = new ConcurrentSkipListMap<>();
+    private final Map<String, CoordinatedSchedule.RunFailure> dismissed = new ConcurrentHashMap<>();
+    private Future<?> timer = CompletableFuture.completedFuture(null);
+    private long lastContactNanos;
+    private volatile boolean stopping;
+
+    private record OwnAttempt(Attempt attempt, CompletableFuture<Outcome> outcome) {}
+
+    public CoordinatedScheduler(
+            List<TaskDefinition> tasks, TaskManager.DurableDependencies dependencies, InstantSource clock) {
+        this.tasks = tasks;
+        this.dependencies = dependencies;
+        this.clock = clock;
+        records = new CoordinatedRecords(dependencies.coordination(), dependencies.cluster());
+    }
+
+    public void start() {
+        dependencies.cluster().addObserver(this::wake);
+        wake();
+    }
+
+    private void wake() {
+        runAfter(Duration.ZERO);
+    }
+
+    private Future<?> runAfter(Duration delay) {
+        try {
+            return thread.schedule(this::runRound, delay.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.completedFuture(null); // This node has stopped.
+        }
+    }
+
+    private void runRound() {
+        Instant start = clock.instant();
+        Instant nextRound = start.plus(Scheduler.POLL_INTERVAL);
+        try {
+            long nanos = System.nanoTime();
+            List<CoordinatedRecords.Copies> read = records.read(tasks);
+            if (!read.isEmpty()) {
+                lastContactNanos = nanos;
+            } else if (System.nanoTime() - lastContactNanos
+                    > dependencies.coordination().sessionTimeout().toNanos()) {
+                attempts.values().forEach(own -> cancel(own, "this node has lost contact with the coordination store"));
+            }
+            for (CoordinatedRecords.Copies copies : read) {
+                Instant dueAt = advance(copies) ? start : copies.schedule().dueAt();
+                nextRound = dueAt.isBefore(start) || dueAt.isAfter(nextRound) ? nextRound : dueAt;
+            }
+        } finally {
+            timer.cancel(false);
+            timer = runAfter(
+                    Collections.min(List.of(Duration.between(clock.instant(), nextRound), Scheduler.POLL_INTERVAL)));
+        }
+    }
+
+    /** Makes the next change of one schedule, and returns whether the record was written. */
+    private boolean advance(CoordinatedRecords.Copies copies) {
+        TaskDefinition task = copies.task();
+        CoordinatedSchedule before = copies.schedule();
+        lastRead.put(task.name(), before);
+        Instant now = clock.instant();
+        CoordinatedSchedule after =
+                self().incarnation().equals(before.owner()) ? execute(task, before, now) : recover(task, before, now);
+        if (after.failure() != null && after.failure().equals(dismissed.get(task.name()))) {
+            after = after.withFailure(null);
+        }
+        // Counting checks every node, so that their waiting times run in parallel.
+        if (after.storedBy().stream().filter(records::isLive).count() == 0) {
+            after = after.declare(task, self(), records::isLive, now);
+        }
+        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task)) {
+            after = after.claim(self().incarnation(), now);
+        }
+        boolean written = !(after.equals(before) && copies.agree()) && records.write(copies, after);
+        if (written && before.owner() != null && after.owner() == null) {
+            logIfFailed(task, before, after);
+        }
+        return written;
+    }
+
+    /** Starts the attempt that this node owns, or applies its outcome. */
+    private CoordinatedSchedule execute(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
+        OwnAttempt own = attempts.get(task);
+        if (own != null) {
+            return own.outcome().isDone()
+                    ? schedule.afterAttempt(task, own.outcome().join(), now)
+                    : schedule;
+        } else if (stopping) {
+            return schedule.afterAttempt(task, new Outcome.Refused(Refusal.DRAINING, "the node is stopping"), now);
+        }
+        Timetable timetable = Objects.requireNonNull(schedule.timetable());
+        int number = Objects.requireNonNull(schedule.run()).attempt();
+        MissedRuns missed = new MissedRuns(dependencies.events());
+        if (number == 1
+                && missed.check(
+                        Schedule.Key.declared(task.name()), timetable, task.misfire(), schedule.busyUntil(), now)) {
+            return schedule.finish(task, null, now).withFailure(schedule.failure());
+        }
+        long deadline = System.nanoTime() + task.runLimits().timeout().toNanos();
+        Attempt attempt = new Attempt(
+                task.asRun(),
+                task.name() + "@" + timetable.next(),
+                number,
+                partition(task),
+                epoch(task),
+                deadline,
+                self().id(),
+                "",
+                Trace.NONE);
+        CompletableFuture<Outcome> outcome =
+                dependencies.executor().submit(attempt, () -> new Object[0], new RunJournal(timetable.next()));
+        attempts.put(task, new OwnAttempt(attempt, outcome));
+        outcome.thenRun(this::wake);
+        return schedule;
+    }
+
+    /** Stops an attempt that this node no longer owns, and ends the attempt of a node that is gone. */
+    private CoordinatedSchedule recover(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
+        OwnAttempt own = attempts.get(task);
+        if (own != null && own.outcome().isDone()) {
+            attempts.remove(task);
+        } else if (own != null) {
+            cancel(own, "another node has taken over the run");
+        }
+        String owner = schedule.owner();
+        return owner == null || records.isLive(owner)
+                ? schedule
+                : schedule.afterInterruption(
+                        task, 1, "The node died or was disconnected during the run. The outcome is unknown.", now);
+    }
+
+    private boolean mayStart(TaskDefinition task) {
+        boolean isMaster = dependencies.mastership().isHeld()
+                || dependencies.cluster().view().isMaster(self());
+        boolean hasRole = task.role() == Role.MASTER ? epoch(task) != 0 : task.role() != Role.WORKER || !isMaster;
+        return hasRole
+                && !stopping
+                && self().state() != NodeState.DRAINING
+                && !attempts.containsKey(task)
+                && dependencies.executor().admits(task, partition(task));
+    }
+
+    private Partition partition(TaskDefinition task) {
+        return dependencies.cluster().view().partition(task.group(), null);
+    }
+
+    private long epoch(TaskDefinition task) {
+        return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
+    }
+
+    private Node self() {
+        return dependencies.cluster().view().self();
+    }
+
+    private void cancel(OwnAttempt own, String reason) {
+        dependencies.executor().cancel(own.attempt().taskId(), own.attempt().number(), reason);
+    }
+
+    private void logIfFailed(TaskDefinition task, CoordinatedSchedule before, CoordinatedSchedule after) {
+        OwnAttempt own = attempts.get(task);
+        Throwable thrown =
+                own != null && own.outcome().isDone() && own.outcome().join() instanceof Outcome.Failed failed
+                        ? failed.error()
+                        : null;
+        Instant planned = Objects.requireNonNull(before.timetable()).next();
+        if (after.failure() != null && !after.failure().equals(before.failure())) {
+            log.error(
+                    "The run of task {}, planned for {}, failed and is not repeated: {}",
+                    task,
+                    planned,
+                    after.failure().error(),
+                    thrown);
+        } else if (after.run() != null) {
+            log.warn(
+                    "The run of task {}, planned for {}, has not finished and continues at {}",
+                    task,
+                    planned,
+                    after.run().dueAt(),
+                    thrown);
+        }
+    }
+
+    /** Returns whether the records of all schedules exist. */
+    public boolean hasDeclared() {
+        return lastRead.values().stream()
+                        .filter(schedule -> schedule.timetable() != null
+                                || !schedule.storedBy().isEmpty())
+                        .count()
+                == tasks.size();
+    }
+
+    /** Returns the unresolved failures, without reading the store. */
+    public List<TaskFailures> failures() {
+        List<TaskFailures> failures = new ArrayList<>();
+        lastRead.forEach((task, schedule) -> {
+            CoordinatedSchedule.RunFailure failure = schedule.failure();
+            if (failure != null && !failure.equals(dismissed.get(task))) {
+                failures.add(new TaskFailures(task, 1, failure.at(), failure.error(), ""));
+            }
+        });
+        return failures;
+    }
+
+    /** Dismisses the failure of the task, which the next round stores. Returns whether there was a failure. */
+    public boolean dismiss(String task) {
+        CoordinatedSchedule schedule = lastRead.get(task);
+        CoordinatedSchedule.RunFailure failure = schedule == null ? null : schedule.failure();
+        return failure != null && !failure.equals(dismissed.put(task, failure));
+    }
+
+    /** Takes over the runs of a process that has died, without waiting for its session to end. Does not block. */
+    public void onProcessDied(String incarnation) {
+        records.onProcessDied(incarnation);
+        wake();
+    }
+
+    /** Interrupts the attempts of this node, and waits briefly until their outcomes are stored. */
+    @Override
+    public void close() {
+        stopping = true;
+        attempts.values().forEach(own -> cancel(own, "the node is stopping"));
+        try {
+            CompletableFuture.allOf(
+                            attempts.values().stream().map(OwnAttempt::outcome).toArray(CompletableFuture<?>[]::new))
+                    .thenRunAsync(this::runRound, thread)
+                    .get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
+            log.debug("Not all outcomes of scheduled runs were stored", e);
+        }
+        abandon();
+    }
+
+    /** Stops without storing any outcome, so that the attempts count as lost with this node. */
+    public void abandon() {
+        thread.shutdownNow();
+        attempts.values().forEach(own -> cancel(own, "the node is stopping"));
+        attempts.clear();
+    }
+
+    /** Supplies the planned time. A run without a task store has no progress and no checkpoint. */
+    private record RunJournal(Instant planned) implements Journal {
+
+        @Override
+        public Optional<Instant> scheduledTime() {
+            return Optional.of(planned);
+        }
+
+        @Override
+        public void progress(String text) {}
+
+        @Override
+        public <T> Optional<T> checkpoint(Class<T> type) {
+            return Optional.empty();
+        }
+
+        @Override
+        public void saveCheckpoint(Object value) {
+            throw new IllegalStateException(
+                    "The checkpoint cannot be saved, because this node has no task store. Set ha.task-store.type=jdbc.");
+        }
+    }
+}

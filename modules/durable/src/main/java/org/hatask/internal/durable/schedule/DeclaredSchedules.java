@@ -1,0 +1,304 @@
+package org.hatask.internal.durable.schedule;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.TaskSupervisor;
+import org.hatask.internal.durable.WorkerLease;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one stored schedule for each {@code @Scheduled} method, with the settings of the newest application version. In every round, a
+ * node adds itself to the {@link Declarations} of its schedules, and removes the nodes whose worker is no longer registered. A round
+ * without changes makes two reads.
+ *
+ * <p>A renamed task has one row for each name. One row is the schedule, and the other rows refer to it.
+ *
+ * <p>One thread runs the rounds and owns the fields that are not thread-safe.
+ */
+final class DeclaredSchedules {
+
+    private static final Logger log = LoggerFactory.getLogger(DeclaredSchedules.class);
+
+    /** How long an ended schedule catches up on its times if a node declares it again. Later it keeps only an operator's override. */
+    static final Duration RESUMABLE_FOR = Duration.ofDays(7);
+
+    /** A pass changes each schedule at most once. This is enough to create, declare, link and move a schedule in one round. */
+    private static final int MAX_PASSES = 8;
+
+    /** How many rounds a node skips while the cluster has no declared schedule. */
+    private static final int IDLE_ROUNDS_SKIPPED = 9;
+
+    private final TaskStore tasks;
+    private final ScheduleStore store;
+    private final SchedulingNode node;
+    private final BiPredicate<TaskDefinition, Predicate<Timetable>> takeover;
+
+    /** The names of the tasks whose runs this node may submit. */
+    private final Set<String> takenOver = ConcurrentHashMap.newKeySet();
+
+    private Map<String, Schedule> rows = Map.of();
+    private Set<String> liveNodes = Set.of();
+    private int writes;
+    private int roundsToSkip;
+    private volatile boolean reconciled;
+
+    /** @param takeover see {@link ScheduleTakeover#takeOver} */
+    DeclaredSchedules(
+            TaskStore tasks, SchedulingNode node, BiPredicate<TaskDefinition, Predicate<Timetable>> takeover) {
+        this.tasks = tasks;
+        this.store = tasks.schedules();
+        this.node = node;
+        this.takeover = takeover;
+    }
+
+    boolean hasReconciled() {
+        return reconciled || node.declaredTasks().isEmpty();
+    }
+
+    /** Returns whether this node may submit the planned runs of the schedule. */
+    boolean allowsRun(Schedule schedule) {
+        return !schedule.key().isDeclared()
+                || isDeclaredHere(schedule)
+                        && takenOver.contains(
+                                node.registry().currentName(schedule.key().task()));
+    }
+
+    /** Returns false for a declared schedule that has lost its last node, even if no round has ended the schedule yet. */
+    boolean isWanted(Schedule schedule) {
+        return !schedule.key().isDeclared()
+                || isDeclaredHere(schedule)
+                || schedule.declarations().hasNode(readLiveNodes());
+    }
+
+    private boolean isDeclaredHere(Schedule schedule) {
+        return schedule.declarations().hasNode(Set.of(node.self().incarnation()));
+    }
+
+    private Set<String> readLiveNodes() {
+        return tasks.workers().stream().map(WorkerLease::incarnationOf).collect(Collectors.toSet());
+    }
+
+    /** Runs one round, and returns whether a schedule may have changed. */
+    boolean reconcile() {
+        if (roundsToSkip-- > 0) {
+            return false;
+        }
+        int passes = 0;
+        while (passes < MAX_PASSES && runPass()) {
+            passes++;
+        }
+        roundsToSkip = rows.isEmpty() && node.declaredTasks().isEmpty() ? IDLE_ROUNDS_SKIPPED : 0;
+        return passes > 0;
+    }
+
+    /** Returns whether a write was tried. The next pass reads its result, and so also handles a version conflict. */
+    private boolean runPass() {
+        writes = 0;
+        rows = store.declared().stream()
+                .collect(Collectors.toMap(row -> row.key().task(), row -> row));
+        // Read after the rows, so that a node that has just added itself does not count as dead.
+        liveNodes = readLiveNodes();
+        if (!liveNodes.contains(node.self().incarnation())) {
+            return false;
+        }
+        Set<String> ownRows = new HashSet<>();
+        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        for (TaskDefinition task : node.declaredTasks()) {
+            List<Schedule> found = findAll(task);
+            found.forEach(schedule -> ownRows.add(schedule.key().task()));
+            steps.run(() -> reconcile(task, found));
+        }
+        rows.values().stream()
+                .filter(row -> !ownRows.contains(row.key().task()))
+                .forEach(row -> steps.run(() -> retire(row)));
+        steps.throwIfFailed();
+        reconciled |= writes == 0 && takenOver.size() == node.declaredTasks().size();
+        return writes > 0;
+    }
+
+    /** Returns the schedules under all names, the oldest active one first. A version without formerNames creates a second schedule. */
+    private List<Schedule> findAll(TaskDefinition task) {
+        return task.names().stream()
+                .flatMap(name -> Stream.ofNullable(resolve(task, name)))
+                .distinct()
+                .sorted(Comparator.comparing((Schedule row) -> !row.isActive())
+                        .thenComparing(Schedule::createdAt)
+                        .thenComparing(row -> row.key().task()))
+                .toList();
+    }
+
+    private @Nullable Schedule resolve(TaskDefinition task, String name) {
+        Schedule row = rows.get(name);
+        for (int i = 0; row != null && row.movedTo() != null; i++) {
+            // This version may use a former name for a new task.
+            boolean isSameTask =
+                    node.registry().find(row.movedTo()).orElse(task).equals(task);
+            row = isSameTask && i < ScheduleStore.MAX_REFERENCES ? rows.get(row.movedTo()) : null;
+        }
+        return row;
+    }
+
+    private void reconcile(TaskDefinition task, List<Schedule> found) {
+        if (!takeover.test(task, timetable -> continueWith(timetable, task, found))) {
+            takenOver.remove(task.name());
+            return;
+        }
+        takenOver.add(task.name());
+        if (found.isEmpty()) {
+            create(task, Timetable.create(task.timings(), tasks.now(), task.initialDelay()));
+            return;
+        }
+        Schedule schedule = found.get(0);
+        Schedule declared = declare(task, schedule);
+        if (declared.equals(schedule)) {
+            linkNames(task, schedule, found);
+        } else if (update(declared)) {
+            logChanges(task, schedule, declared);
+        }
+    }
+
+    /** Stores the progress that nodes without a task store have made. Returns true if that progress was already stored. */
+    private boolean continueWith(Timetable timetable, TaskDefinition task, List<Schedule> found) {
+        if (found.isEmpty()) {
+            create(task, timetable);
+            return false;
+        }
+        Timetable stored = found.get(0).timetable();
+        Timetable continued = timetable.withTimings(stored.timings(), tasks.now(), false);
+        boolean isBehind =
+                stored.next().isBefore(timetable.next()) && stored.next().isBefore(tasks.now());
+        if (isBehind) {
+            update(found.get(0).edit(draft -> draft.timetable = continued));
+        }
+        return !isBehind;
+    }
+
+    private void create(TaskDefinition task, Timetable timetable) {
+        Schedule schedule = declare(task, newRow(task, task.name(), timetable));
+        Schedule obsoleteReference = rows.get(task.name());
+        if (obsoleteReference == null) {
+            insert(schedule);
+        } else {
+            update(schedule.inPlaceOf(obsoleteReference));
+        }
+    }
+
+    private Schedule newRow(TaskDefinition task, String name, Timetable timetable) {
+        return Schedule.create(Schedule.Key.declared(name), tasks.now(), timetable, task.misfire(), template(task));
+    }
+
+    private RunTemplate template(TaskDefinition task) {
+        byte[] noArguments = node.codec().writeArguments(task, new Object[0]);
+        return RunTemplate.of(node.registry(), task, new String(noArguments, StandardCharsets.UTF_8), null);
+    }
+
+    /** Adds the declaration of this node, and applies its settings if that declaration is the newest. */
+    private Schedule declare(TaskDefinition task, Schedule schedule) {
+        Instant now = tasks.now();
+        RunTemplate template = template(task);
+        Declarations.Declaration own =
+                Declarations.Declaration.of(task, node.self(), task.timings() + " " + task.misfire() + " " + template);
+        Schedule joined = schedule.edit(draft -> {
+            draft.declarations = draft.declarations.withDeclaration(own, now).retainNodes(liveNodes::contains, now);
+            draft.timetable = hasExpired(schedule) ? draft.timetable.restartAt(now) : draft.timetable;
+            draft.endedAt = null;
+        });
+        return joined.declarations().isNewest(own)
+                ? joined.withSettings(task.timings(), task.misfire(), template, now)
+                : joined;
+    }
+
+    private void logChanges(TaskDefinition task, Schedule before, Schedule after) {
+        Timetable timetable = after.timetable();
+        if (!before.isActive() || !timetable.timings().equals(before.timetable().timings())) {
+            log.info("Schedule {} now has these timings: {}", task, timetable.timings());
+        }
+        if (!isDeclaredHere(before)
+                && !timetable.zone().equals(ZoneId.systemDefault())
+                && task.timings().stream().anyMatch(timing -> timing.cron() != null && timing.zone() == null)) {
+            log.warn(
+                    "Task {} is scheduled without a time zone. The cluster keeps using {}, although the default zone of "
+                            + "this node is {}. Set @Scheduled(zone = \"…\")",
+                    task,
+                    timetable.zone(),
+                    ZoneId.systemDefault());
+        }
+    }
+
+    /** Makes all names of the task refer to the schedule, and moves the schedule to a name that all live nodes have. */
+    private void linkNames(TaskDefinition task, Schedule schedule, List<Schedule> found) {
+        String name = schedule.key().task();
+        found.stream()
+                .skip(1)
+                .filter(other -> !other.declarations().isOtherTaskThan(schedule.declarations()))
+                .forEach(other -> update(schedule, other.movedTo(name)));
+        task.names().stream()
+                .filter(other -> !rows.containsKey(other))
+                .forEach(other ->
+                        insert(newRow(task, other, schedule.timetable()).movedTo(name)));
+        String bestName = schedule.declarations().bestName(name);
+        Schedule target = rows.get(bestName);
+        if (target != null && target.movedTo() != null && task.names().contains(bestName)) {
+            if (tasks.paused().contains(name)) {
+                tasks.pause(bestName);
+            }
+            update(schedule.movedTo(bestName), schedule.inPlaceOf(target));
+        }
+    }
+
+    /** Ends a schedule of another version if no live node declares it, and deletes obsolete rows. */
+    private void retire(Schedule row) {
+        Instant now = tasks.now();
+        Declarations remaining = row.declarations().retainNodes(liveNodes::contains, now);
+        // A node that only dispatches ends no schedule, because it may keep running while all workers are stopped.
+        boolean ends =
+                row.isActive() && remaining.newest().isEmpty() && node.self().acceptsTasks();
+        if (ends) {
+            Schedule ended = row.edit(draft -> {
+                draft.declarations = remaining;
+                draft.endedAt = now;
+            });
+            if (update(ended)) {
+                log.info(
+                        "Schedule {} has ended, because no live node declares it. The schedule resumes if a node that declares it starts",
+                        row.key());
+            }
+        } else if (row.movedTo() != null
+                ? !rows.containsKey(row.movedTo())
+                : hasExpired(row) && row.declaredTimings() == null) {
+            store.delete(row);
+        }
+    }
+
+    private boolean hasExpired(Schedule schedule) {
+        return schedule.endedAt() != null
+                && schedule.endedAt().plus(RESUMABLE_FOR).isBefore(tasks.now());
+    }
+
+    private void insert(Schedule row) {
+        store.insert(row);
+        // Another pass would not help if the key belongs to an unreadable row.
+        writes += store.find(row.key()).isPresent() ? 1 : 0;
+    }
+
+    private boolean update(Schedule... changed) {
+        writes++;
+        return store.update(changed);
+    }
+}

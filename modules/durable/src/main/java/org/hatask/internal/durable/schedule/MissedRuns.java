@@ -1,0 +1,48 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.Consumer;
+import org.hatask.Misfire;
+import org.hatask.ScheduleMissedEvent;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies the misfire policy just before a run starts, and reports the runs that start too late. */
+record MissedRuns(Consumer<? super ScheduleMissedEvent> events) {
+
+    private static final Logger log = LoggerFactory.getLogger(MissedRuns.class);
+
+    /** A run counts as missed if no node could start the run for this long. */
+    private static final Duration THRESHOLD = Duration.ofSeconds(10);
+
+    static boolean isLate(Instant startable, Instant start) {
+        return !startable.plus(THRESHOLD).isAfter(start);
+    }
+
+    /**
+     * Reports the next run of the timetable if it is missed, and returns whether to skip the run.
+     *
+     * @param busyUntil until when the previous run has kept this run from starting, or null
+     */
+    boolean check(Schedule.Key key, Timetable timetable, Misfire misfire, @Nullable Instant busyUntil, Instant now) {
+        Instant startable = Timetable.later(timetable.next(), busyUntil);
+        if (!isLate(startable, now)) {
+            return false;
+        }
+        int times = timetable.countPassedTimes(now);
+        String start = misfire == Misfire.RUN_ONCE && times > 1
+                ? "The run starts now and also covers " + (times - 1) + " later scheduled times"
+                : "The run starts now";
+        log.warn(
+                "Task {} missed its scheduled time {}: no node could start the run for {}. {}",
+                key.task(),
+                timetable.next().atZone(timetable.zone()),
+                Durations.format(Duration.between(startable, now).withNanos(0)),
+                misfire == Misfire.SKIP ? "The run is skipped" : start);
+        events.accept(new ScheduleMissedEvent(key.task(), key.id(), timetable.next(), times, misfire));
+        return misfire == Misfire.SKIP;
+    }
+}

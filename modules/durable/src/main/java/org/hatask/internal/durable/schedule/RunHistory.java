@@ -1,0 +1,116 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.hatask.HaSchedule;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskRuns;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds what a schedule keeps of its finished runs. The tasks of these runs are deleted after their retention.
+ *
+ * @param recent the latest runs that have started, newest first
+ * @param failedRunId the failed run that a later success resolves, or null
+ * @param busyUntil until when the last run has kept the next run from starting; null before the first run
+ * @param notBefore until when a lost node may still execute the last run; null if that run was not lost
+ */
+public record RunHistory(
+        HaSchedule.Totals totals,
+        List<PastRun> recent,
+        @Nullable String failedRunId,
+        @Nullable Instant busyUntil,
+        @Nullable Instant notBefore) {
+
+    static final RunHistory NONE = new RunHistory(new HaSchedule.Totals(0, 0, 0, null), List.of(), null, null, null);
+
+    private static final int RECENT_RUNS = 20;
+
+    /** A finished run with the id of its task. */
+    public record PastRun(String id, HaSchedule.FinishedRun run) {
+
+        public PastRun {
+            // Stored JSON may lack any field.
+            Stream.of(id, run.startedAt(), run.duration()).forEach(Objects::requireNonNull);
+        }
+    }
+
+    /**
+     * Adds a finished run.
+     *
+     * @param missed the number of planned times that the run covers too late
+     * @param lease how long a lost node may continue a run
+     */
+    RunHistory with(TaskRecord run, int missed, Duration lease) {
+        TaskAttempt last = TaskRuns.lastAttempt(run);
+        HaSchedule.Totals counted = new HaSchedule.Totals(
+                totals.runs() + (last != null ? 1 : 0),
+                totals.failed() + (last != null && hasFailed(run) ? 1 : 0),
+                totals.missed() + missed,
+                missed > 0 ? scheduledFor(run) : totals.missedFrom());
+        if (last == null) {
+            return new RunHistory(counted, recent, failedRunId, busyUntil, notBefore);
+        }
+        HaSchedule.FinishedRun finished = new HaSchedule.FinishedRun(
+                scheduledFor(run),
+                startOf(run),
+                Duration.between(startOf(run), endOf(run)),
+                last.number(),
+                last.nodeId(),
+                String.valueOf(last.end()),
+                last.error());
+        List<PastRun> runs = Stream.concat(Stream.of(new PastRun(run.id(), finished)), recent.stream())
+                .limit(RECENT_RUNS)
+                .toList();
+        boolean lost = last.end() == TaskAttempt.End.LOST;
+        return new RunHistory(
+                counted,
+                runs,
+                failedRunId,
+                endOfWork(run),
+                lost ? StoredTimes.normalize(endOf(run).plus(lease)) : null);
+    }
+
+    RunHistory withFailedRun(@Nullable String runId) {
+        return new RunHistory(totals, recent, runId, busyUntil, notBefore);
+    }
+
+    /** Returns the end of the run, or the start of a period in which no node executed the run. No node could then start the next run either. */
+    private static Instant endOfWork(TaskRecord run) {
+        Instant end = startOf(run);
+        boolean wasInterrupted = false;
+        for (TaskAttempt attempt : run.attempts()) {
+            if (attempt.end() == TaskAttempt.End.LOST
+                    || wasInterrupted && MissedRuns.isLate(end, attempt.startedAt())) {
+                break;
+            }
+            wasInterrupted = attempt.wasInterruptedOrLost();
+            end = Timetable.later(end, attempt.endedAt());
+        }
+        return end;
+    }
+
+    static boolean hasFailed(TaskRecord run) {
+        return run.state() == TaskState.FAILED || run.state() == TaskState.PARKED;
+    }
+
+    static Instant scheduledFor(TaskRecord run) {
+        return TaskRuns.scheduledTime(run).orElse(run.submittedAt());
+    }
+
+    /** Returns the start of the first attempt, or the end of a run without an attempt. */
+    static Instant startOf(TaskRecord run) {
+        return run.attempts().isEmpty() ? endOf(run) : run.attempts().get(0).startedAt();
+    }
+
+    /** Returns when the run finished or was parked. */
+    static Instant endOf(TaskRecord run) {
+        return Timetable.later(TaskRuns.startedAt(run), run.endedAt() != null ? run.endedAt() : run.failedAt());
+    }
+}

@@ -1,0 +1,45 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import org.hatask.internal.durable.HandlerReference;
+import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the values that a schedule copies into each run. {@link TaskRecord} describes the components.
+ *
+ * @param arguments empty in a {@linkplain ScheduleStore summary}
+ * @param taskKey null if the task has no key, and in a summary
+ */
+public record RunTemplate(
+        String signature,
+        String arguments,
+        @Nullable String taskKey,
+        int maxAttempts,
+        int priority,
+        @Nullable String onFailure) {
+
+    static RunTemplate of(TaskRegistry registry, TaskDefinition task, String arguments, @Nullable String taskKey) {
+        return new RunTemplate(
+                task.signature(),
+                arguments,
+                taskKey,
+                task.retry().maxAttempts(),
+                task.flow().priority(),
+                HandlerReference.describe(registry, task));
+    }
+
+    /** Creates the task of a run. */
+    public TaskRecord toTask(String id, Schedule.Key key, Instant scheduledFor, Instant now, String nodeId) {
+        return TaskRecord.submitted(
+                        id, key.task(), signature, arguments, now, nodeId, null, Duration.ZERO, null, maxAttempts)
+                .withFlow(new TaskFlow(taskKey, priority, false, null))
+                .withOnFailure(onFailure)
+                .withSchedule(new ScheduledRun(key.id(), scheduledFor));
+    }
+}

@@ -1,0 +1,251 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.hatask.Misfire;
+import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds one row of the table of schedules, and defines its changes.
+ *
+ * @param version incremented by the store with every change
+ * @param createdAt when the row was inserted
+ * @param movedTo the other name of a renamed task under which the schedule is stored; null if this row is the schedule itself
+ * @param endedAt when the schedule was removed, or lost its last declaring node; null otherwise
+ * @param paused whether an operator has paused this schedule by its id
+ * @param declaredTimings the timings of the application while an operator overrides them; null otherwise
+ * @param declarations the nodes that declare the schedule; empty for a schedule of {@link org.hatask.HaSchedules}
+ * @param run the unfinished run, or null. There is at most one, so runs do not overlap
+ */
+public record Schedule(
+        Key key,
+        long version,
+        Instant createdAt,
+        @Nullable String movedTo,
+        @Nullable Instant endedAt,
+        boolean paused,
+        Timetable timetable,
+        @Nullable List<Timing> declaredTimings,
+        Misfire misfire,
+        RunTemplate template,
+        Declarations declarations,
+        @Nullable CurrentRun run,
+        RunHistory history) {
+
+    /** Identifies a schedule by the name of its task and by its id among the schedules of that task. */
+    public record Key(String task, String id) {
+
+        static Key declared(String task) {
+            return new Key(task, "");
+        }
+
+        boolean isDeclared() {
+            return id.isEmpty();
+        }
+
+        @Override
+        public String toString() {
+            return OneLine.of(isDeclared() ? task : task + " '" + id + "'");
+        }
+    }
+
+    /** The relation of a run to its schedule. */
+    public enum RunKind {
+        /** The run is for the next planned time. */
+        PLANNED,
+        /** An operator has started or retried the run, which replaces no planned run. */
+        EXTRA,
+        /** The schedule was removed during the run, which therefore gets no further attempt. */
+        REMOVED
+    }
+
+    /** Refers to the task of a run. */
+    public record CurrentRun(String id, RunKind kind) {}
+
+    public Schedule {
+        declaredTimings = declaredTimings == null ? null : Timetable.validate(declaredTimings);
+    }
+
+    /** Creates a schedule that has not run yet. */
+    public static Schedule create(Key key, Instant now, Timetable timetable, Misfire misfire, RunTemplate template) {
+        return new Schedule(
+                key,
+                0,
+                now,
+                null,
+                null,
+                false,
+                timetable,
+                null,
+                misfire,
+                template,
+                Declarations.NONE,
+                null,
+                RunHistory.NONE);
+    }
+
+    boolean isActive() {
+        return movedTo == null && endedAt == null;
+    }
+
+    boolean hasRun(RunKind kind) {
+        return run != null && run.kind() == kind;
+    }
+
+    /** Returns when to submit the next run; null while the schedule is inactive, paused or in a run. */
+    public @Nullable Instant dueAt() {
+        return isActive() && !paused && run == null ? Timetable.later(timetable.next(), history.notBefore()) : null;
+    }
+
+    /** Applies the settings of the application. An operator's override stays in effect. */
+    Schedule withSettings(List<Timing> timings, Misfire newMisfire, RunTemplate newTemplate, Instant now) {
+        return edit(draft -> {
+            draft.misfire = newMisfire;
+            draft.template = newTemplate;
+            if (declaredTimings != null) {
+                draft.declaredTimings = timings;
+            } else {
+                draft.timetable = timetable.withTimings(timings, now, hasRun(RunKind.PLANNED));
+            }
+        });
+    }
+
+    /** Applies an operator's override, or with null removes it. The times that an override has skipped are not caught up. */
+    Schedule withOverride(@Nullable Timing timing, Instant now) {
+        List<Timing> ofApplication = Objects.requireNonNullElse(declaredTimings, timetable.timings());
+        List<Timing> wanted = timing == null ? ofApplication : List.of(withZoneOf(ofApplication, timing));
+        Timetable current = declaredTimings == null ? timetable : timetable.withoutReplacedTimes(now);
+        return edit(draft -> {
+            draft.timetable = current.withTimings(wanted, now, hasRun(RunKind.PLANNED));
+            draft.declaredTimings = timing == null ? null : ofApplication;
+        });
+    }
+
+    private static Timing withZoneOf(List<Timing> others, Timing timing) {
+        String cron = timing.cron();
+        Optional<ZoneId> zone =
+                others.stream().map(Timing::zone).filter(Objects::nonNull).findFirst();
+        return cron != null && timing.zone() == null && zone.isPresent() ? Timing.cron(cron, zone.get()) : timing;
+    }
+
+    Schedule withRun(@Nullable CurrentRun newRun) {
+        return edit(draft -> draft.run = newRun);
+    }
+
+    /** Returns whether the current run waits although the schedule has changed, so that the run must be cancelled without being counted. */
+    boolean isOutdated(TaskRecord task) {
+        boolean lacksNode = !task.signature().equals(template.signature())
+                || !task.task().equals(key.task()) && !declarations.isKnownToAll(task.task());
+        boolean isSuperseded = !isForNextTime(task)
+                || task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments()));
+        return Transitions.isWaiting(task)
+                && (!isActive() || hasRun(RunKind.REMOVED) || lacksNode || hasRun(RunKind.PLANNED) && isSuperseded);
+    }
+
+    boolean isForNextTime(TaskRecord task) {
+        return hasRun(RunKind.PLANNED) && RunHistory.scheduledFor(task).equals(timetable.next());
+    }
+
+    /**
+     * Records the end of the current run.
+     * @param failed the task of {@link RunHistory#failedRunId}, or null
+     * @param lease how long a lost node may continue a run
+     */
+    Schedule afterRun(TaskRecord task, @Nullable TaskRecord failed, Duration lease) {
+        return edit(draft -> {
+            draft.run = null;
+            draft.history = history.with(task, isForNextTime(task) ? countMissedTimes(task) : 0, lease)
+                    .withFailedRun(failureToReport(task, failed));
+            if (isForNextTime(task)) {
+                draft.timetable = timetable.afterRun(misfire, RunHistory.startOf(task), RunHistory.endOf(task));
+            }
+        });
+    }
+
+    /** Returns the failed run for the latest time, unless a run for that time or a later one has succeeded. */
+    private static @Nullable String failureToReport(TaskRecord task, @Nullable TaskRecord earlier) {
+        if (earlier != null
+                && earlier.failedAt() != null
+                && (task.state() == TaskState.CANCELLED
+                        || RunHistory.scheduledFor(task).isBefore(RunHistory.scheduledFor(earlier)))) {
+            return earlier.id();
+        }
+        return task.failedAt() != null ? task.id() : null;
+    }
+
+    private int countMissedTimes(TaskRecord task) {
+        Instant start = RunHistory.startOf(task);
+        int covered = misfire == Misfire.RUN_ALL ? 1 : timetable.countPassedTimes(start);
+        boolean startedInTime = task.attempt() > 0 && !MissedRuns.isLate(timetable.next(), start);
+        return startedInTime ? Math.max(0, covered - 1) : covered;
+    }
+
+    /** Turns this row into a reference to another name. */
+    Schedule movedTo(String name) {
+        return create(key, createdAt, timetable, misfire, template)
+                .inPlaceOf(this)
+                .edit(draft -> draft.movedTo = name);
+    }
+
+    /** Returns this schedule as the new content of another row. */
+    Schedule inPlaceOf(Schedule row) {
+        return new Draft().toSchedule(row);
+    }
+
+    Schedule edit(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
+        return draft.toSchedule(this);
+    }
+
+    /** Holds a mutable copy of the components during one change. */
+    final class Draft {
+        @Nullable
+        String movedTo = Schedule.this.movedTo;
+
+        @Nullable
+        Instant endedAt = Schedule.this.endedAt;
+
+        boolean paused = Schedule.this.paused;
+        Timetable timetable = Schedule.this.timetable;
+
+        @Nullable
+        List<Timing> declaredTimings = Schedule.this.declaredTimings;
+
+        Misfire misfire = Schedule.this.misfire;
+        RunTemplate template = Schedule.this.template;
+        Declarations declarations = Schedule.this.declarations;
+
+        @Nullable
+        CurrentRun run = Schedule.this.run;
+
+        RunHistory history = Schedule.this.history;
+
+        private Schedule toSchedule(Schedule row) {
+            return new Schedule(
+                    row.key,
+                    row.version,
+                    row.createdAt,
+                    movedTo,
+                    endedAt,
+                    paused,
+                    timetable,
+                    declaredTimings,
+                    misfire,
+                    template,
+                    declarations,
+                    run,
+                    history);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the schedules, in the database of the {@link TaskStore} and with its exceptions. A row that cannot be read is left out of all
+ * results. A <em>summary</em> is a schedule without its arguments and task key, and must not be written. Thread-safe.
+ */
+public interface ScheduleStore {
+
+    /** Limits how many references are followed, because corrupt rows may form a cycle. */
+    int MAX_REFERENCES = 16;
+
+    /** Inserts the schedule unless its key exists. Joins a transaction as {@link TaskStore#submit} does. */
+    void insert(Schedule schedule);
+
+    /**
+     * Makes all writes in one transaction, or none if a schedule or a changed task has another version in the store.
+     *
+     * @return whether the writes were made
+     */
+    boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskRecord> changedTasks);
+
+    default boolean update(Schedule... schedules) {
+        return update(List.of(schedules), List.of(), List.of());
+    }
+
+    /** Deletes the schedule unless it has another version in the store. */
+    void delete(Schedule schedule);
+
+    Optional<Schedule> find(Schedule.Key key);
+
+    /** Finds a schedule, and follows the references of a renamed task. */
+    default Optional<Schedule> resolve(Schedule.Key key) {
+        Schedule row = find(key).orElse(null);
+        for (int i = 0; row != null && row.movedTo() != null; i++) {
+            row = i < MAX_REFERENCES
+                    ? find(new Schedule.Key(row.movedTo(), key.id())).orElse(null)
+                    : null;
+        }
+        return Optional.ofNullable(row);
+    }
+
+    /** Returns all rows with an empty id. */
+    List<Schedule> declared();
+
+    /** Returns summaries of the active schedules of one task name, or with null of all names, in the order of their ids. */
+    List<Schedule> list(@Nullable String task, int atMost);
+
+    /**
+     * Returns two pages of summaries: the schedules that are due first, and the schedules that have a run.
+     *
+     * @param until the latest due time to return
+     * @param afterRunId the highest run id of the previous page; empty for the first page
+     */
+    List<Schedule> poll(Instant until, String afterRunId, int pageSize);
+
+    /** Returns whether the task waits or runs, even if this node cannot decrypt the task. */
+    boolean isOpen(String taskId);
+}

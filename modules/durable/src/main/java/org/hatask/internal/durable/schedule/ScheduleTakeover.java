@@ -1,0 +1,72 @@
+package org.hatask.internal.durable.schedule;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.execute.TaskDefinition;
+
+/**
+ * Keeps nodes without a task store from running the schedules that this node runs from its task store. Both kinds of nodes meet in the
+ * rollout that adds or removes the database. Used by one thread.
+ */
+final class ScheduleTakeover {
+
+    private final CoordinatedRecords records;
+    private final ClusterState cluster;
+
+    private final Set<TaskDefinition> takenOver = new HashSet<>();
+
+    ScheduleTakeover(Store coordination, ClusterState cluster) {
+        this.records = new CoordinatedRecords(coordination, cluster);
+        this.cluster = cluster;
+    }
+
+    /**
+     * Adds this node to the {@link CoordinatedSchedule} of the task, and returns whether this node may run the schedule now. Needs no further
+     * request while all members with the task have a task store, so such a cluster runs its schedules during an outage of coordination.
+     *
+     * @param continueWith stores the planned times of the record in the task store, and returns true once they are stored
+     */
+    boolean takeOver(TaskDefinition task, Predicate<Timetable> continueWith) {
+        if (takenOver.contains(task)
+                && cluster.view().members().stream().allMatch(node -> node.hasTaskStore() || !mayHave(node, task))) {
+            return true;
+        }
+        takenOver.remove(task);
+        return records.read(List.of(task)).stream().anyMatch(copies -> takeOver(copies, continueWith));
+    }
+
+    private boolean takeOver(CoordinatedRecords.Copies copies, Predicate<Timetable> continueWith) {
+        CoordinatedSchedule schedule = copies.schedule();
+        String self = cluster.view().self().incarnation();
+        // A node that is dropped here while it lives adds itself again when a node without a task store joins.
+        List<String> nodes = cluster.view().members().stream()
+                .map(Node::incarnation)
+                .filter(node -> node.equals(self) || schedule.storedBy().contains(node))
+                .toList();
+        String owner = schedule.owner();
+        // The planned times are final only when no run can start and the last attempt has ended.
+        boolean isComplete = schedule.timetable() == null
+                || schedule.storedBy().contains(self)
+                        && (owner == null || !records.isLive(owner))
+                        && continueWith.test(schedule.timetable());
+        CoordinatedSchedule changed =
+                isComplete ? CoordinatedSchedule.create(copies.task(), nodes, null) : schedule.withStoredBy(nodes);
+        boolean isUnchanged = copies.agree()
+                && schedule.storedBy().contains(self)
+                && Objects.equals(changed.timetable(), schedule.timetable());
+        if ((isUnchanged || records.write(copies, changed)) && isComplete) {
+            takenOver.add(copies.task());
+        }
+        return takenOver.contains(copies.task());
+    }
+
+    private static boolean mayHave(Node node, TaskDefinition task) {
+        return node.tasks() == null || node.tasks().containsKey(task.nameOn(node));
+    }
+}

@@ -1,0 +1,243 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.text.OneLine;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Submits the run of each due schedule, and advances the schedule when that task has finished. Every node does this. A run is inserted in
+ * the transaction that stores its id in the schedule, so the version check lets only one node submit it.
+ *
+ * <p>One thread calls {@link #poll} and owns its position. The other methods are thread-safe.
+ */
+final class Scheduler {
+
+    private static final Logger log = LoggerFactory.getLogger(Scheduler.class);
+
+    static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final int PAGE_SIZE = 100;
+
+    private final TaskStore tasks;
+    private final ScheduleStore store;
+    private final SchedulingNode node;
+    private final DeclaredSchedules declared;
+    private String lastRunId = "";
+
+    Scheduler(TaskStore tasks, SchedulingNode node, DeclaredSchedules declared) {
+        this.tasks = tasks;
+        this.store = tasks.schedules();
+        this.node = node;
+        this.declared = declared;
+    }
+
+    /**
+     * Submits a page of due runs. Also checks a page of unfinished runs, because a node may die between the end of a run and the change of
+     * its schedule.
+     *
+     * @return the time until the next poll
+     */
+    Duration poll() {
+        Instant nextPoll = tasks.now().plus(POLL_INTERVAL);
+        List<Schedule> page = new ArrayList<>(store.poll(nextPoll, lastRunId, PAGE_SIZE));
+        List<String> runIds = page.stream()
+                .flatMap(schedule -> Stream.ofNullable(schedule.run()))
+                .map(Schedule.CurrentRun::id)
+                .toList();
+        lastRunId = runIds.size() < PAGE_SIZE ? "" : Collections.max(runIds);
+        Map<String, TaskRecord> runs = summaries(runIds);
+        // All nodes read the same page, and share its work if they take different orders.
+        Collections.shuffle(page);
+        for (Schedule schedule : page) {
+            Instant dueAt = schedule.dueAt();
+            if (dueAt != null && dueAt.isAfter(tasks.now())) {
+                nextPoll = Collections.min(List.of(nextPoll, dueAt));
+            } else if (needsChange(schedule, runs) && tryAdvance(schedule.key())) {
+                nextPoll = tasks.now();
+            }
+        }
+        return Duration.between(tasks.now(), nextPoll);
+    }
+
+    private boolean needsChange(Schedule schedule, Map<String, TaskRecord> runs) {
+        if (schedule.run() == null) {
+            return isDue(schedule);
+        }
+        TaskRecord run = runs.get(schedule.run().id());
+        return run == null || !run.state().isOpen() || schedule.isOutdated(run);
+    }
+
+    private boolean isDue(Schedule schedule) {
+        Instant dueAt = schedule.dueAt();
+        return dueAt != null && !dueAt.isAfter(tasks.now()) && declared.allowsRun(schedule);
+    }
+
+    /** Ends a finished run, and submits a due run. Returns false if the schedule still waits for its run, or has caused an error. */
+    boolean tryAdvance(Schedule.Key key) {
+        try {
+            Schedule schedule = settle(key).orElse(null);
+            if (schedule != null && isDue(schedule)) {
+                submit(schedule, Schedule.RunKind.PLANNED, schedule.timetable().next());
+            }
+            return schedule == null || schedule.run() == null;
+        } catch (StoreUnavailableException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            log.warn("Schedule {} could not be advanced, which is retried: {}", key, e.toString());
+            return false;
+        }
+    }
+
+    /** Reads a schedule, after ending its run if that has finished or is outdated. */
+    Optional<Schedule> settle(Schedule.Key key) {
+        Schedule schedule = store.resolve(key).orElse(null);
+        if (schedule != null
+                && schedule.run() != null
+                && endRun(schedule, schedule.run().id())) {
+            schedule = store.resolve(key).orElse(null);
+        }
+        if (schedule != null && !key.isDeclared() && !schedule.isActive() && schedule.run() == null) {
+            unresolvedFailure(schedule).ifPresent(failed -> tasks.replace(List.of(resolve(failed))));
+            store.delete(schedule);
+            return Optional.empty();
+        }
+        return Optional.ofNullable(schedule);
+    }
+
+    /** Returns false if the run continues. A version conflict needs no handling, because a later poll repeats the check. */
+    private boolean endRun(Schedule schedule, String runId) {
+        TaskRecord run = find(runId).orElse(null);
+        if (run != null && schedule.isOutdated(run)) {
+            store.update(List.of(schedule.withRun(null)), List.of(), List.of(Transitions.cancel(run, tasks.now())));
+        } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
+            return false;
+        } else if (run != null) {
+            finish(schedule, run);
+        } else {
+            skipMissingRun(schedule, runId);
+        }
+        return true;
+    }
+
+    private void skipMissingRun(Schedule schedule, String runId) {
+        log.warn(
+                "Run {} of schedule {} was deleted or cannot be read. The schedule continues with its next time",
+                OneLine.of(runId),
+                schedule.key());
+        finish(
+                schedule,
+                Transitions.cancel(newRun(schedule, schedule.timetable().next()), tasks.now()));
+    }
+
+    /** Advances the schedule, and resolves the failure that the schedule no longer reports. */
+    private void finish(Schedule schedule, TaskRecord run) {
+        TaskRecord earlier = unresolvedFailure(schedule).orElse(null);
+        Schedule after = schedule.afterRun(run, earlier, node.lease());
+        List<TaskRecord> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
+                .filter(task -> task.failedAt() != null
+                        && !task.id().equals(after.history().failedRunId()))
+                .map(this::resolve)
+                .toList();
+        store.update(List.of(after), List.of(), resolved);
+    }
+
+    Optional<TaskRecord> unresolvedFailure(Schedule schedule) {
+        return Optional.ofNullable(schedule.history().failedRunId())
+                .flatMap(this::find)
+                .filter(run -> RunHistory.hasFailed(run) && run.failedAt() != null);
+    }
+
+    /** Resolves the failure of a run. A parked run is cancelled, because retention deletes only finished tasks. */
+    TaskRecord resolve(TaskRecord failed) {
+        return failed.state() == TaskState.PARKED
+                ? Transitions.cancel(failed, tasks.now())
+                : Transitions.dismissFailure(failed);
+    }
+
+    /** Submits a run of a schedule that has none. Returns false if another thread has changed the schedule. */
+    boolean submit(Schedule schedule, Schedule.RunKind kind, Instant time) {
+        TaskRecord run = newRun(schedule, time);
+        boolean submitted = store.update(
+                List.of(schedule.withRun(new Schedule.CurrentRun(run.id(), kind))), List.of(run), List.of());
+        if (submitted) {
+            node.onChanged().accept(run);
+        }
+        return submitted;
+    }
+
+    private TaskRecord newRun(Schedule schedule, Instant time) {
+        RunTemplate stored = schedule.template();
+        // A schedule of HaSchedules may be much older than the settings of its task.
+        RunTemplate template = node.registry()
+                .find(schedule.key().task())
+                .filter(task -> !schedule.key().isDeclared() && task.signature().equals(stored.signature()))
+                .map(task -> RunTemplate.of(node.registry(), task, stored.arguments(), stored.taskKey()))
+                .orElse(stored);
+        return template.toTask(
+                node.taskIds().get(),
+                schedule.key(),
+                time,
+                tasks.now(),
+                node.self().id());
+    }
+
+    /** Returns the change to store instead of calling the method of a claimed run; null if the run may start. */
+    @Nullable
+    UnaryOperator<TaskRecord> replacementStep(Schedule.Key key, TaskRecord run) {
+        Schedule schedule = store.resolve(key).orElse(null);
+        if (schedule == null) {
+            return null;
+        }
+        Instant now = tasks.now();
+        boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
+        boolean mayOverlap =
+                Timetable.later(now, schedule.history().notBefore()).isAfter(now);
+        if (mayOverlap || !(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {
+            return record -> Transitions.release(record, now.plus(POLL_INTERVAL));
+        }
+        boolean skips = schedule.hasRun(Schedule.RunKind.REMOVED)
+                || schedule.isForNextTime(run) && run.attempt() == 1 && checkMissed(schedule, run, now);
+        return skips ? record -> Transitions.skipRun(record, now) : null;
+    }
+
+    /** Makes a run that an operator has retried the current run, unless the schedule has another one. */
+    private boolean adopt(Schedule schedule, TaskRecord run) {
+        return schedule.run() == null
+                && store.update(schedule.withRun(new Schedule.CurrentRun(run.id(), Schedule.RunKind.EXTRA)));
+    }
+
+    private boolean checkMissed(Schedule schedule, TaskRecord run, Instant now) {
+        boolean waitedForBatch = run.dueAt().isAfter(run.submittedAt())
+                && node.registry().find(run.task()).map(TaskDefinition::then).isPresent();
+        Instant busyUntil = waitedForBatch ? run.dueAt() : schedule.history().busyUntil();
+        Schedule.Key key = new Schedule.Key(
+                node.registry().currentName(run.task()), schedule.key().id());
+        return new MissedRuns(node.events()).check(key, schedule.timetable(), schedule.misfire(), busyUntil, now);
+    }
+
+    Optional<TaskRecord> find(String runId) {
+        return tasks.find(List.of(runId)).stream().findFirst();
+    }
+
+    Map<String, TaskRecord> summaries(List<String> runIds) {
+        return runIds.isEmpty()
+                ? Map.of()
+                : tasks.summaries(runIds).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
+    }
+}

@@ -1,0 +1,388 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.hatask.HaSchedule;
+import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
+import org.hatask.Timing;
+import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskFailures;
+import org.hatask.internal.durable.TaskRuns;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and changes the stored schedules, for the application and for operators. A result is empty if there is no such schedule.
+ * Thread-safe; all state is in the store.
+ */
+public final class Schedules {
+
+    private static final Logger log = LoggerFactory.getLogger(Schedules.class);
+
+    /** How many times a change is tried while other nodes change the same schedule. */
+    private static final int MAX_TRIES = 20;
+
+    private final TaskStore tasks;
+    private final ScheduleStore store;
+    private final SchedulingNode node;
+    private final TaskRegistry registry;
+    private final Scheduler scheduler;
+    private final Runnable pollSoon;
+
+    /**
+     * A schedule with the ids of its tasks.
+     *
+     * @param recentRunIds the task for each index of {@link HaSchedule#recentRuns}
+     * @param lastRunId the task of {@link HaSchedule#last}, or null
+     */
+    public record ScheduleView(
+            HaSchedule schedule,
+            List<String> recentRunIds,
+            @Nullable String lastRunId) {}
+
+    Schedules(TaskStore tasks, SchedulingNode node, Scheduler scheduler, Runnable pollSoon) {
+        this.tasks = tasks;
+        this.store = tasks.schedules();
+        this.node = node;
+        this.registry = node.registry();
+        this.scheduler = scheduler;
+        this.pollSoon = pollSoon;
+    }
+
+    /** Stores a schedule, or changes the schedule with the same id. Writes nothing if the schedule is unchanged. */
+    HaSchedule put(DurableTasks.CheckedCall call, String id, Timing timing) {
+        Schedule wanted = newSchedule(call, id, timing);
+        // After a rollback, the old version does not find the schedule under the new name, and stores a duplicate.
+        List<Schedule> stored = findActive(call.task().name(), id);
+        stored.stream().skip(1).forEach(this::remove);
+        for (int i = 0; i < MAX_TRIES; i++) {
+            Schedule existing = stored.isEmpty() ? insert(wanted) : stored.get(0);
+            Schedule changed = existing == null ? null : replace(existing, wanted);
+            if (changed != null && changed.equals(existing)) {
+                return view(changed).schedule();
+            } else if (changed != null && store.update(changed)) {
+                log.info("Schedule {} now has this timing: {}", changed.key(), timing);
+                return afterChange(changed);
+            }
+            stored = findActive(call.task().name(), id);
+        }
+        throw notChanged(wanted.key());
+    }
+
+    private @Nullable Schedule insert(Schedule schedule) {
+        store.insert(schedule);
+        pollSoon.run();
+        return store.find(schedule.key()).orElse(null);
+    }
+
+    /** Returns the result that {@link #put} will have after the commit. Inserts a new schedule if the store can join the transaction. */
+    HaSchedule prepare(DurableTasks.CheckedCall call, String id, Timing timing) {
+        Schedule wanted = newSchedule(call, id, timing);
+        List<Schedule> stored = findActive(call.task().name(), id);
+        if (stored.isEmpty() && tasks.joinsTransaction()) {
+            store.insert(wanted);
+        }
+        return view(stored.isEmpty() ? wanted : replace(stored.get(0), wanted)).schedule();
+    }
+
+    private Schedule newSchedule(DurableTasks.CheckedCall call, String id, Timing timing) {
+        Instant now = tasks.now();
+        TaskDefinition task = call.task();
+        Schedule.Key key =
+                new Schedule.Key(task.mostCommonName(node.cluster().view().members()), id);
+        RunTemplate template = RunTemplate.of(registry, task, call.arguments(), call.taskKey());
+        DurableTasks.requireFit(tasks, template.toTask("", key, now, now, ""));
+        return Schedule.create(key, now, Timetable.create(List.of(timing), now, null), task.misfire(), template);
+    }
+
+    /** Applies the wanted settings. A removed schedule starts anew, but waits for its last run. */
+    private static Schedule replace(Schedule existing, Schedule wanted) {
+        return existing.isActive()
+                ? existing.withSettings(
+                        wanted.timetable().timings(), wanted.misfire(), wanted.template(), wanted.createdAt())
+                : wanted.inPlaceOf(existing).edit(draft -> {
+                    draft.run = existing.run();
+                    draft.history =
+                            RunHistory.NONE.withFailedRun(existing.history().failedRunId());
+                });
+    }
+
+    /** Removes a schedule that {@link #put} has stored, and returns whether there was one. */
+    boolean remove(String task, String id) {
+        return !findActive(task, id).stream().filter(this::remove).toList().isEmpty();
+    }
+
+    /** Ends the schedule. The scheduler deletes the row as soon as it has no run. */
+    private boolean remove(Schedule stored) {
+        Consumer<Schedule.Draft> end = draft -> {
+            draft.endedAt = tasks.now();
+            draft.run = draft.run == null ? null : new Schedule.CurrentRun(draft.run.id(), Schedule.RunKind.REMOVED);
+        };
+        return change(stored.key(), schedule -> store.update(schedule.edit(end)))
+                .isPresent();
+    }
+
+    /**
+     * Starts an additional run. Without a time, a run that waits continues now instead.
+     *
+     * @param time the scheduled time of the run; null for now
+     * @throws IllegalArgumentException if the time is in the future
+     * @throws IllegalStateException if another run is in progress or waits to start
+     */
+    public Optional<HaSchedule> run(String task, String id, @Nullable Instant time) {
+        Instant now = tasks.now();
+        if (time != null && time.isAfter(now)) {
+            throw new IllegalArgumentException("The time " + time + " is in the future; the current time is " + now
+                    + ". Give a past time, or omit the time.");
+        }
+        return change(
+                task,
+                id,
+                schedule -> schedule.run() == null
+                        ? scheduler.submit(schedule, Schedule.RunKind.EXTRA, time != null ? time : now)
+                        : changeRun(schedule.run(), run -> continueNow(run, time)));
+    }
+
+    private TaskRecord continueNow(TaskRecord run, @Nullable Instant time) {
+        if (time == null && Transitions.isWaiting(run)) {
+            return Transitions.withDueTime(run, tasks.now());
+        }
+        String waits = isPaused(run.task(), tasks.paused()) ? "waits until the task is resumed" : "waits to start";
+        throw new IllegalStateException("The run for " + RunHistory.scheduledFor(run) + " "
+                + (run.state().isHeld() ? "is in progress" : waits)
+                + ", and runs do not overlap. Try again when that run has finished.");
+    }
+
+    /**
+     * Cancels the current run. The schedule continues with its next time.
+     *
+     * @throws IllegalStateException if no run is in progress
+     */
+    public Optional<HaSchedule> cancelRun(String task, String id) {
+        return change(task, id, schedule -> {
+            if (schedule.run() == null) {
+                throw new IllegalStateException("No run is in progress. To prevent the next run, pause the schedule.");
+            }
+            return changeRun(schedule.run(), run -> Transitions.cancel(run, tasks.now()));
+        });
+    }
+
+    private boolean changeRun(Schedule.CurrentRun current, UnaryOperator<TaskRecord> step) {
+        return scheduler
+                .find(current.id())
+                .filter(run -> run.state().isOpen())
+                .map(step)
+                .map(this::write)
+                .orElse(false);
+    }
+
+    private boolean write(TaskRecord run) {
+        boolean written = tasks.replace(List.of(run)).get(0);
+        if (written) {
+            node.onChanged().accept(run);
+        }
+        return written;
+    }
+
+    /** Dismisses the unresolved failure of one schedule, if it has one. */
+    public Optional<HaSchedule> dismiss(String task, String id) {
+        return change(task, id, schedule -> scheduler
+                .unresolvedFailure(schedule)
+                .map(scheduler::resolve)
+                .map(this::write)
+                .orElse(true));
+    }
+
+    /** Dismisses the failed runs of all schedules of a task, and returns their number. */
+    public int dismissAll(String task) {
+        return (int) failedRuns(task)
+                .flatMap(summary -> scheduler.find(summary.id()).stream())
+                .filter(run -> run.failedAt() != null && write(scheduler.resolve(run)))
+                .count();
+    }
+
+    private Stream<TaskRecord> failedRuns(String task) {
+        List<String> ids = tasks.failedRuns(TaskFailures.CAP).stream()
+                .filter(run -> registry.names(task).contains(run.task()))
+                .map(FailedRun::id)
+                .toList();
+        return tasks.summaries(ids).stream().filter(run -> run.schedule() != null);
+    }
+
+    /** Overrides the timings of the application, or with null restores them. */
+    public Optional<HaSchedule> override(String task, String id, @Nullable Timing timing) {
+        return change(task, id, schedule -> store.update(schedule.withOverride(timing, tasks.now())));
+    }
+
+    /** Pauses or resumes one schedule. A run in progress finishes, and the times that pass during the pause are missed times. */
+    public Optional<HaSchedule> pause(String task, String id, boolean pause) {
+        return change(task, id, schedule -> store.update(schedule.edit(draft -> draft.paused = pause)));
+    }
+
+    private Optional<HaSchedule> change(String task, String id, Predicate<Schedule> write) {
+        return findActive(task, id).stream().findFirst().flatMap(schedule -> change(schedule.key(), write));
+    }
+
+    /** @param write returns false after a version conflict */
+    private Optional<HaSchedule> change(Schedule.Key key, Predicate<Schedule> write) {
+        for (int i = 0; i < MAX_TRIES; i++) {
+            Optional<Schedule> schedule = scheduler.settle(key).filter(Schedule::isActive);
+            if (schedule.isEmpty() || write.test(schedule.get())) {
+                return schedule.map(this::afterChange);
+            }
+        }
+        throw notChanged(key);
+    }
+
+    private HaSchedule afterChange(Schedule schedule) {
+        Schedule settled = scheduler.settle(schedule.key()).orElse(schedule);
+        pollSoon.run();
+        return view(settled).schedule();
+    }
+
+    private static TaskStoreException notChanged(Schedule.Key key) {
+        return new TaskStoreException(
+                "Schedule " + key
+                        + " was not changed, because other nodes keep changing it, or this node cannot read it."
+                        + " Check the log for a corrupt row or a missing encryption key, and try again.",
+                null);
+    }
+
+    public Optional<HaSchedule> find(String task, String id) {
+        return view(task, id).map(ScheduleView::schedule);
+    }
+
+    /** Returns how long the recent successful runs of the task's schedule took, if they needed only one attempt. */
+    public List<Duration> recentDurations(TaskRecord task) {
+        return Stream.ofNullable(task.schedule())
+                .flatMap(run -> findActive(task.task(), run.scheduleId()).stream())
+                .flatMap(schedule -> schedule.history().recent().stream())
+                .map(RunHistory.PastRun::run)
+                .filter(run ->
+                        run.attempts() == 1 && TaskAttempt.End.SUCCEEDED.name().equals(run.outcome()))
+                .map(HaSchedule.FinishedRun::duration)
+                .toList();
+    }
+
+    public Optional<ScheduleView> view(String task, String id) {
+        return findActive(task, id).stream().findFirst().map(this::view);
+    }
+
+    /** Lists the schedules of one task, or with null of all tasks. Those of {@code @Scheduled} come first. */
+    public List<ScheduleView> list(@Nullable String task, int atMost) {
+        return views(
+                task == null
+                        ? store.list(null, atMost)
+                        : registry.names(task).stream()
+                                .flatMap(name -> store.list(name, atMost).stream())
+                                .limit(atMost)
+                                .toList());
+    }
+
+    /** Lists the schedules of a task that have an unresolved failure. */
+    public List<ScheduleView> failed(String task, int atMost) {
+        return failedRuns(task)
+                .map(run -> Objects.requireNonNull(run.schedule()).scheduleId())
+                .distinct()
+                .flatMap(id -> view(task, id).stream())
+                .limit(atMost)
+                .toList();
+    }
+
+    /** Returns the schedules with this id under all names of the task. Former names come first, because more nodes have them. */
+    private List<Schedule> findActive(String task, String id) {
+        return registry.names(task).stream()
+                .sorted(Comparator.comparing(registry.currentName(task)::equals))
+                .flatMap(name -> store.resolve(new Schedule.Key(name, id)).stream())
+                .filter(Schedule::isActive)
+                .toList();
+    }
+
+    private boolean isPaused(String task, Set<String> pausedTasks) {
+        return registry.names(task).stream().anyMatch(pausedTasks::contains);
+    }
+
+    private ScheduleView view(Schedule schedule) {
+        return views(List.of(schedule)).get(0);
+    }
+
+    private List<ScheduleView> views(List<Schedule> schedules) {
+        List<String> runIds = new ArrayList<>();
+        for (Schedule schedule : schedules) {
+            Optional.ofNullable(schedule.run()).ifPresent(run -> runIds.add(run.id()));
+            Optional.ofNullable(schedule.history().failedRunId()).ifPresent(runIds::add);
+        }
+        Map<String, TaskRecord> runs = scheduler.summaries(runIds);
+        Set<String> pausedTasks = tasks.paused();
+        return schedules.stream()
+                .map(schedule -> view(schedule, runs, pausedTasks))
+                .toList();
+    }
+
+    private ScheduleView view(Schedule schedule, Map<String, TaskRecord> runs, Set<String> pausedTasks) {
+        RunHistory history = schedule.history();
+        TaskRecord run = schedule.run() == null ? null : runs.get(schedule.run().id());
+        TaskRecord failed = history.failedRunId() == null ? null : runs.get(history.failedRunId());
+        if (run != null && !run.state().isOpen()) {
+            // The scheduler is about to store this change.
+            return view(schedule.afterRun(run, failed, node.lease()), runs, pausedTasks);
+        }
+        Instant dueAt = run != null ? run.dueAt() : schedule.dueAt();
+        HaSchedule view = new HaSchedule(
+                registry.currentName(schedule.key().task()),
+                schedule.key().id(),
+                schedule.timetable().timings(),
+                schedule.declaredTimings(),
+                schedule.misfire(),
+                run == null ? TaskState.PENDING : run.state(),
+                schedule.timetable().next(),
+                Objects.requireNonNullElse(dueAt, StoredTimes.NEVER),
+                lastAttempt(run, history),
+                history.recent().stream().map(RunHistory.PastRun::run).toList(),
+                failed == null ? null : failed.failedAt(),
+                history.totals(),
+                schedule.paused() || isPaused(schedule.key().task(), pausedTasks));
+        List<String> ids = history.recent().stream().map(RunHistory.PastRun::id).toList();
+        return new ScheduleView(
+                view,
+                ids,
+                run != null && run.attempt() > 0
+                        ? run.id()
+                        : ids.stream().findFirst().orElse(null));
+    }
+
+    private static HaSchedule.@Nullable Run lastAttempt(@Nullable TaskRecord run, RunHistory history) {
+        TaskAttempt attempt = run == null ? null : TaskRuns.lastAttempt(run);
+        if (attempt != null) {
+            String outcome = attempt.end() == null ? null : attempt.end().name();
+            return new HaSchedule.Run(
+                    attempt.nodeId(), attempt.startedAt(), attempt.endedAt(), outcome, attempt.error());
+        } else if (history.recent().isEmpty()) {
+            return null;
+        }
+        HaSchedule.FinishedRun last = history.recent().get(0).run();
+        return new HaSchedule.Run(
+                last.node(), last.startedAt(), last.startedAt().plus(last.duration()), last.outcome(), last.error());
+    }
+}

@@ -1,0 +1,36 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Holds the parts of this node that stored schedules use.
+ *
+ * @param declaredTasks the tasks with {@code @Scheduled}; empty if Spring's scheduling is not enabled
+ * @param lease how long a node that is considered lost may still continue its run
+ * @param taskIds supplies the ids of new tasks
+ * @param onChanged receives each run that was submitted or changed
+ * @param events publishes application events
+ */
+public record SchedulingNode(
+        ClusterState cluster,
+        TaskRegistry registry,
+        ArgumentCodec codec,
+        List<TaskDefinition> declaredTasks,
+        Duration lease,
+        Supplier<String> taskIds,
+        Consumer<TaskRecord> onChanged,
+        Consumer<Object> events) {
+
+    Node self() {
+        return cluster.view().self();
+    }
+}

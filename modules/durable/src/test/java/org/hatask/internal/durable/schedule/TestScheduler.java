@@ -1,0 +1,69 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Tasks;
+
+/** The parts of a node that handle stored schedules, without threads. */
+public final class TestScheduler {
+
+    static final Duration LEASE = Duration.ofSeconds(15);
+
+    final TaskRegistry registry;
+    final Schedules schedules;
+    final Scheduler scheduler;
+    final DeclaredSchedules declared;
+    final String worker;
+    private final TaskStore store;
+    private int lastId;
+
+    public TestScheduler(TaskStore store, ClusterState cluster, Consumer<Object> events, TaskDefinition... tasks) {
+        this.store = store;
+        worker = cluster.view().self().incarnation() + ".1";
+        registry = new TaskRegistry(List.of(tasks));
+        SchedulingNode node = new SchedulingNode(
+                cluster,
+                registry,
+                Tasks.CODEC,
+                List.of(tasks),
+                LEASE,
+                () -> worker + "-" + ++lastId,
+                run -> {},
+                events);
+        declared = new DeclaredSchedules(store, node, (task, continueWith) -> true);
+        scheduler = new Scheduler(store, node, declared);
+        schedules = new Schedules(store, node, scheduler, () -> {});
+    }
+
+    /** Registers the worker and declares the schedules. */
+    TestScheduler start() {
+        store.register(worker, LEASE);
+        declared.reconcile();
+        return this;
+    }
+
+    void stop() {
+        store.release(worker);
+    }
+
+    /** Does the periodic work once. */
+    public void runRound() {
+        declared.reconcile();
+        scheduler.poll();
+    }
+
+    /** Returns the number of failed runs of a declared schedule. */
+    public long failedRuns(String task) {
+        return store.schedules()
+                .resolve(Schedule.Key.declared(task))
+                .orElseThrow()
+                .history()
+                .totals()
+                .failed();
+    }
+}

@@ -1,0 +1,237 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.HaSchedule;
+import org.hatask.Misfire;
+import org.hatask.Timing;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.schedule.Declarations;
+import org.hatask.internal.durable.schedule.RunHistory;
+import org.hatask.internal.durable.schedule.RunTemplate;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.schedule.Timetable;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts a {@link Schedule} to and from its row. With encryption, the columns with application data are encrypted, and the column {@code
+ * seal} authenticates the others. Thread-safe.
+ */
+record ScheduleColumns(EncryptedColumns encryption, Database database) {
+
+    private record PlainColumn(String name, int sqlType, Function<Schedule, @Nullable Object> value) {}
+
+    private static final List<PlainColumn> PLAIN = List.of(
+            time("created_at", Schedule::createdAt),
+            text("moved_to", Schedule::movedTo),
+            time("ended_at", Schedule::endedAt),
+            new PlainColumn("paused", Types.BOOLEAN, Schedule::paused),
+            text("timings", row -> json(row.timetable().timings())),
+            text("declared_timings", row -> json(row.declaredTimings())),
+            text("former_timings", row -> json(row.timetable().former())),
+            text("default_zone", row -> row.timetable().zone().getId()),
+            text("misfire", row -> row.misfire().name()),
+            time("next_at", row -> row.timetable().next()),
+            time("due_at", Schedule::dueAt),
+            text("run_id", row -> row.run() == null ? null : row.run().id()),
+            text("run_kind", row -> row.run() == null ? null : row.run().kind().name()),
+            text("signature", row -> row.template().signature()),
+            number("max_attempts", row -> row.template().maxAttempts()),
+            number("priority", row -> row.template().priority()),
+            text("on_failure", row -> row.template().onFailure()),
+            text("declarations", row -> json(row.declarations().all())),
+            number("runs", row -> row.history().totals().runs()),
+            number("failed_runs", row -> row.history().totals().failed()),
+            number("missed_times", row -> row.history().totals().missed()),
+            time("missed_from", row -> row.history().totals().missedFrom()),
+            text("failed_run_id", row -> row.history().failedRunId()),
+            time("busy_until", row -> row.history().busyUntil()),
+            time("not_before", row -> row.history().notBefore()));
+
+    /** The columns that each write sets from the parameters of the same names. */
+    static final List<String> WRITTEN = Stream.concat(
+                    PLAIN.stream().map(PlainColumn::name),
+                    Stream.of("recent_runs", "arguments", "task_key", "encryption_key", "seal"))
+            .toList();
+
+    /** The columns of a summary. MySQL's times are transferred as text in UTC, because its drivers may convert time zones. */
+    static final String SUMMARY = PLAIN.stream()
+            .map(column -> (column.sqlType() == Types.TIMESTAMP ? "{mysql CAST(# AS CHAR) AS} #" : "#")
+                    .replace("#", column.name()))
+            .collect(Collectors.joining(", ", "task, id, version, recent_runs, encryption_key, seal, ", ""));
+
+    private static final DateTimeFormatter MYSQL_TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private static PlainColumn text(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.VARCHAR, value);
+    }
+
+    private static PlainColumn number(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.BIGINT, value);
+    }
+
+    private static PlainColumn time(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.TIMESTAMP, value);
+    }
+
+    private static @Nullable String json(@Nullable Object value) {
+        return value == null ? null : TaskJson.toJson(value);
+    }
+
+    /** Returns the parameters {@code task} and {@code id}. MySQL stores the id as bytes, because it ignores trailing spaces in texts. */
+    Map<String, Object> parameters(Schedule.Key key) {
+        Object id = database == Database.MYSQL ? key.id().getBytes(StandardCharsets.UTF_8) : key.id();
+        return new HashMap<>(Map.of("task", key.task(), "id", id));
+    }
+
+    /** Returns the parameters of the key, the version that was read, and {@link #WRITTEN}. */
+    Map<String, Object> parameters(Schedule schedule) {
+        Map<String, Object> values = parameters(schedule.key());
+        values.put("version", schedule.version());
+        for (PlainColumn column : PLAIN) {
+            Object value = column.value().apply(schedule);
+            values.put(
+                    column.name(),
+                    SqlSession.nullable(value instanceof Instant time ? parameter(time) : value, column.sqlType()));
+        }
+        String row = location(schedule.key(), schedule.version() + 1);
+        values.put(
+                "recent_runs",
+                encryption.seal(row + "recent_runs", json(schedule.history().recent())));
+        values.put(
+                "arguments",
+                encryption.seal(row + "arguments", schedule.template().arguments()));
+        values.put(
+                "task_key",
+                encryption.seal(
+                        row + "task_key", KeyText.write(schedule.template().taskKey())));
+        values.put("seal", encryption.seal(row + plainValues(schedule), ""));
+        values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
+        return values;
+    }
+
+    Object parameter(Instant time) {
+        return database == Database.MYSQL ? MYSQL_TIME.format(time) : time.atOffset(ZoneOffset.UTC);
+    }
+
+    private static String location(Schedule.Key key, long version) {
+        return TaskJson.toJson(List.of("schedule", key.task(), key.id(), version));
+    }
+
+    private static String plainValues(Schedule schedule) {
+        return TaskJson.toJson(PLAIN.stream()
+                .<@Nullable Object>map(column -> column.value().apply(schedule))
+                .toList());
+    }
+
+    Schedule.Key readKey(ResultSet row) throws SQLException {
+        String id = database == Database.MYSQL
+                ? new String(row.getBytes("id"), StandardCharsets.UTF_8)
+                : row.getString("id");
+        return new Schedule.Key(row.getString("task"), id);
+    }
+
+    /**
+     * Reads a row whose encryption key this node accepts.
+     *
+     * @param whole false if the statement selects only {@link #SUMMARY}
+     * @throws RuntimeException if a value is invalid or fails authentication
+     */
+    Schedule read(ResultSet row, boolean whole) throws SQLException {
+        Timing[] declared = readJson(row.getString("declared_timings"), Timing[].class);
+        String runId = row.getString("run_id");
+        Schedule schedule = new Schedule(
+                readKey(row),
+                row.getLong("version"),
+                Objects.requireNonNull(readTime(row, "created_at")),
+                row.getString("moved_to"),
+                readTime(row, "ended_at"),
+                row.getBoolean("paused"),
+                new Timetable(
+                        readList(row.getString("timings"), Timing[].class),
+                        ZoneId.of(row.getString("default_zone")),
+                        Objects.requireNonNull(readTime(row, "next_at")),
+                        readJson(row.getString("former_timings"), Timetable.FormerTimings.class)),
+                declared == null ? null : List.of(declared),
+                Misfire.valueOf(row.getString("misfire")),
+                new RunTemplate(
+                        row.getString("signature"),
+                        whole ? Objects.requireNonNull(open(row, "arguments", "arguments")) : "",
+                        whole ? KeyText.read(open(row, "task_key", "task_key")) : null,
+                        row.getInt("max_attempts"),
+                        row.getInt("priority"),
+                        row.getString("on_failure")),
+                new Declarations(readList(row.getString("declarations"), Declarations.Declaration[].class)),
+                runId == null
+                        ? null
+                        : new Schedule.CurrentRun(runId, Schedule.RunKind.valueOf(row.getString("run_kind"))),
+                new RunHistory(
+                        new HaSchedule.Totals(
+                                row.getLong("runs"),
+                                row.getLong("failed_runs"),
+                                row.getLong("missed_times"),
+                                readTime(row, "missed_from")),
+                        readList(open(row, "recent_runs", "recent_runs"), RunHistory.PastRun[].class),
+                        row.getString("failed_run_id"),
+                        readTime(row, "busy_until"),
+                        readTime(row, "not_before")));
+        if (row.getString("encryption_key") != null) {
+            Objects.requireNonNull(open(row, "seal", plainValues(schedule)));
+        }
+        if (schedule.version() > TaskRows.MAX_VERSION || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
+            throw new IllegalArgumentException(
+                    "its version is out of range, or due_at does not match its other columns");
+        }
+        // Fails if the row cannot become a task.
+        schedule.template().toTask("", schedule.key(), Instant.EPOCH, Instant.EPOCH, "");
+        return schedule;
+    }
+
+    private @Nullable String open(ResultSet row, String column, String boundTo) throws SQLException {
+        String stored = row.getString(column);
+        String keyId = row.getString("encryption_key");
+        return stored == null || keyId == null
+                ? stored
+                : encryption.decrypt(keyId, location(readKey(row), row.getLong("version")) + boundTo, column, stored);
+    }
+
+    private @Nullable Instant readTime(ResultSet row, String column) throws SQLException {
+        String text = row.getString(column);
+        if (text == null) {
+            return null;
+        }
+        return StoredTimes.normalize(Instant.from(
+                database == Database.MYSQL ? MYSQL_TIME.parse(text) : row.getObject(column, OffsetDateTime.class)));
+    }
+
+    private static <T> List<T> readList(@Nullable String json, Class<T[]> type) {
+        return List.of(Objects.requireNonNull(readJson(json, type)));
+    }
+
+    private static <T> @Nullable T readJson(@Nullable String json, Class<T> type) {
+        return json == null
+                ? null
+                : TaskJson.read(json, type)
+                        .orElseThrow(
+                                () -> new IllegalArgumentException("its JSON is not a valid " + type.getSimpleName()));
+    }
+}

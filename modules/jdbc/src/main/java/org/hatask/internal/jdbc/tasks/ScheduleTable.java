@@ -1,0 +1,216 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.schedule.ScheduleStore;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads and writes the table of schedules. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe. */
+record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction transaction, TaskUpdates updates)
+        implements ScheduleStore {
+
+    private static final Logger log = LoggerFactory.getLogger(ScheduleTable.class);
+
+    private static final String KEY = "cluster = {cluster} AND task = :task AND id = :id";
+
+    /** Also compares the creation time, because a row that is deleted and inserted again repeats its versions. */
+    private static final String UNCHANGED = KEY + " AND version = :version AND created_at = :created_at";
+
+    /** The form of the first condition keeps the planner from using the index of quarantined rows. */
+ private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptableSchedule}}";
+
+    private static final String INSERT =
+            """
+            INSERT INTO {schedules} (cluster, task, id, version, %s) VALUES ({cluster}, :task, :id, 1, :%s)
+            {postgresql ON CONFLICT (cluster, task, id) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE id = id}
+            """.formatted(String.join(", ", ScheduleColumns.WRITTEN), String.join(", :", ScheduleColumns.WRITTEN));
+
+    private static final String UPDATE = ScheduleColumns.WRITTEN.stream()
+            .map(name -> name + " = :" + name)
+            .collect(Collectors.joining(", ", "UPDATE {schedules} SET version = version + 1, ", " WHERE " + UNCHANGED));
+
+    static final String SELECT =
+            "SELECT arguments, task_key, " + ScheduleColumns.SUMMARY + " FROM {schedules} WHERE " + READABLE;
+
+
+private static final String LIST = "{first :atMost %s AND {filter moved_to IS NULL AND ended_at IS NULL} %s}";
+private static final String LIST_ALL = LIST.formatted(summaries(index("by_id")), "ORDER BY {h2 cluster,} id, task");
+private static final String LIST_OF_TASK = LIST.formatted(summaries("{primaryKey}"), "AND task = :task ORDER BY {h2 cluster, task,} id");
+
+    private static final String POLL = """
+            ({first :atMost %s AND s.due_at BETWEEN :earliest AND :until ORDER BY {h2 cluster,} s.due_at})
+            UNION ALL
+            ({first :atMost %s AND run_id > :after ORDER BY {h2 cluster,} run_id})
+            """.formatted(summaries(index("due")), summaries(index("run")));
+
+    private static final String IS_OPEN =
+            "SELECT 1 FROM {tasks} WHERE id = :id AND state IN ('PENDING', 'RETRY_WAIT', 'LEASED', 'RUNNING')";
+
+    private static final String QUARANTINE = "UPDATE {schedules} SET quarantined = TRUE WHERE " + KEY
+            + " AND version = :version AND quarantined = FALSE";
+
+    private static String summaries(String indexHint) {
+ return "SELECT " + ScheduleColumns.SUMMARY + " FROM {schedules} s " + indexHint + " WHERE cluster = {cluster} AND " + READABLE;
+}
+
+private static String index(String name) {
+ return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{scheduleIndex}_" + name);
+}
+
+private ScheduleColumns columns() {
+        return new ScheduleColumns(connections.encryptedColumns(), connections.database());
+    }
+
+    @Override
+    public void insert(Schedule schedule) {
+        Map<String, Object> values = columns().parameters(schedule);
+        SqlCallback<SqlSession, Boolean> insert = session -> {
+            session.database().insertIfAbsent(session.connection(), () -> session.update(INSERT, values));
+            return true;
+        };
+        ApplicationTransaction.Joinable joinable = transaction.current();
+        if (joinable != null) {
+            joinable.write(schedule.key().task(), insert);
+        } else {
+            connections.runInTransaction(insert);
+        }
+    }
+
+    @Override
+    public boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskRecord> changedTasks) {
+        // All nodes lock the rows in the same order.
+        List<Map<String, Object>> rows = schedules.stream()
+                .sorted(Comparator.comparing(schedule -> schedule.key().task()))
+                .map(columns()::parameters)
+                .toList();
+        if (rows.size() == 1 && newTasks.isEmpty() && changedTasks.isEmpty()) {
+            // Without a transaction, a node that freezes keeps no lock.
+            return connections.runReadCommitted(session -> session.update(UPDATE, rows.get(0)) > 0);
+        }
+        return connections.runInTransaction(session -> {
+            boolean unchanged = true;
+            for (Map<String, Object> row : rows) {
+                unchanged = unchanged && session.update(UPDATE, row) > 0;
+            }
+            if (!unchanged || !updates.replace(session, changedTasks)) {
+                session.connection().rollback();
+                return false;
+            }
+            new TaskInsertion(newTasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+            return true;
+        });
+    }
+
+    @Override
+    public void delete(Schedule schedule) {
+        Map<String, Object> values = columns().parameters(schedule);
+        connections.runReadCommitted(session -> session.update("DELETE FROM {schedules} WHERE " + UNCHANGED, values));
+    }
+
+    @Override
+    public Optional<Schedule> find(Schedule.Key key) {
+        return select(SELECT + " AND " + KEY, columns().parameters(key), true).stream()
+                .findFirst();
+    }
+
+    @Override
+    public List<Schedule> declared() {
+        return select(SELECT + " AND cluster = {cluster} AND id = ''", Map.of(), true);
+    }
+
+    @Override
+    public List<Schedule> list(@Nullable String task, int atMost) {
+        return task == null
+                ? select(LIST_ALL, Map.of("atMost", atMost), false)
+                : select(
+                        LIST_OF_TASK,
+                        Map.of("task", task, "atMost", atMost),
+                        false);
+    }
+
+    @Override
+    public List<Schedule> poll(Instant until, String afterRunId, int pageSize) {
+        Object earliest = columns().parameter(Instant.EPOCH);
+        return select(
+                POLL,
+                Map.of(
+                        "earliest",
+                        earliest,
+                        "until",
+                        columns().parameter(until),
+                        "after",
+                        afterRunId,
+                        "atMost",
+                        pageSize),
+                false);
+    }
+
+    @Override
+    public boolean isOpen(String taskId) {
+        return connections.queryOne(IS_OPEN, Map.of("id", taskId), row -> true).isPresent();
+    }
+
+    /** Encrypts some of the rows that have an older key or none with the current key, and returns their number. */
+    int reencrypt(int atMost) {
+        String sql = summaries("") + " AND COALESCE(encryption_key, '') <> :key LIMIT :atMost";
+        List<Schedule> outdated =
+                select(sql, Map.of("key", connections.encryptedColumns().currentKey(), "atMost", atMost), false);
+        outdated.forEach(summary -> find(summary.key()).ifPresent(this::update));
+        return outdated.size();
+    }
+
+    long countWithoutKey() {
+        return count("NOT ({decryptableSchedule})");
+    }
+
+    long countQuarantined() {
+        return count("quarantined = TRUE");
+    }
+
+    private long count(String condition) {
+        String sql = "SELECT COUNT(*) FROM {schedules} WHERE cluster = {cluster} AND " + condition;
+        return connections.query(sql, Map.of(), row -> row.getLong(1)).get(0);
+    }
+
+    /** Returns the valid rows of a query, and quarantines the others. */
+    private List<Schedule> select(String sql, Map<String, ?> parameters, boolean whole) {
+        ScheduleColumns columns = columns();
+        List<Schedule> valid = new ArrayList<>();
+        List<CorruptSchedule> corrupt = new ArrayList<>();
+        connections.query(sql, parameters, row -> {
+            try {
+                return valid.add(columns.read(row, whole));
+            } catch (RuntimeException e) {
+                return corrupt.add(new CorruptSchedule(columns.readKey(row), row.getLong("version"), e));
+            }
+        });
+        corrupt.forEach(this::quarantine);
+        return valid;
+    }
+
+    private record CorruptSchedule(Schedule.Key key, long version, RuntimeException error) {}
+
+    private void quarantine(CorruptSchedule row) {
+        Map<String, Object> values = columns().parameters(row.key());
+        values.put("version", row.version());
+        if (connections.runReadCommitted(session -> session.update(QUARANTINE, values)) > 0) {
+            log.error(
+                    "The row of schedule {} cannot be read: {}. The schedule does not run. Repair the row and set its column"
+                            + " quarantined to false, or delete the row and store the schedule again",
+                    row.key(),
+                    OneLine.of(row.error().toString()));
+        }
+    }
+}

@@ -1,0 +1,478 @@
+package org.hatask.internal.durable.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.hatask.HaSchedule;
+import org.hatask.HaTask;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.Timing;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.spi.StoreUnavailableException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** Schedules of {@code @Scheduled} while nodes of several versions start and stop. */
+class DeclaredSchedulesTest {
+
+    /** Each method is the same job in another version. */
+    static class Versions {
+
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "a", misfire = Misfire.RUN_ALL)
+        public void two() {}
+
+        @Scheduled(cron = "0 */3 * * * *", zone = "UTC")
+        @HaTask(name = "a", misfire = Misfire.RUN_ALL)
+        public void three() {}
+
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "b", formerNames = "a", misfire = Misfire.RUN_ALL)
+        public void renamed() {}
+
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "b", misfire = Misfire.RUN_ALL)
+        public void withoutFormerName() {}
+
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "c", formerNames = "b", misfire = Misfire.RUN_ALL)
+        public void renamedAgain() {}
+
+        @Scheduled(cron = "0 */5 * * * *", zone = "UTC")
+        @HaTask(
+                name = "c",
+                formerNames = {"a", "b"},
+                misfire = Misfire.RUN_ALL)
+        public void five() {}
+
+        @Scheduled(cron = "0 */2 * * * *", zone = "UTC")
+        @HaTask(name = "a", misfire = Misfire.RUN_ALL, priority = 7)
+        public void urgent() {}
+    }
+
+    private static final Instant START = Instant.parse("2026-06-01T12:00:30Z");
+    private static final Map<String, TaskDefinition> TASKS = new HashMap<>();
+
+    @AutoClose
+    private final ScheduleDatabase database = new ScheduleDatabase(START);
+
+    private final TaskStore store = database.store;
+    private final List<TestScheduler> living = new ArrayList<>();
+    private final List<Instant> runs = new ArrayList<>();
+    private int started;
+    private int writes;
+
+    /** How many writes succeed before one fails, as if its node died. Negative for all. */
+    private int writesUntilFailure = -1;
+
+    @BeforeEach
+    void countWrites() {
+        database.beforeWrite = () -> {
+            writes++;
+            if (writesUntilFailure-- == 0) {
+                throw new StoreUnavailableException("The store does not answer", null);
+            }
+        };
+    }
+
+    private static TaskDefinition task(String method) {
+        return TASKS.computeIfAbsent(method, any -> Tasks.of(Versions.class, method));
+    }
+
+    private Node member(String version) {
+        started++;
+        return aNode("n" + started, "i" + started).at("http://h:1").build().withVersion(version);
+    }
+
+    private TestScheduler start(String version, String... methods) {
+        return start(member(version), methods);
+    }
+
+    private TestScheduler start(Node self, String... methods) {
+        TestScheduler node = new TestScheduler(
+                store,
+                new ClusterState(self, Runnable::run),
+                event -> {},
+                Stream.of(methods).map(DeclaredSchedulesTest::task).toArray(TaskDefinition[]::new));
+        living.add(node);
+        return node.start();
+    }
+
+    private void stop(TestScheduler... nodes) {
+        for (TestScheduler node : nodes) {
+            node.stop();
+            living.remove(node);
+        }
+        settle();
+    }
+
+    /** Runs rounds on all nodes, and checks that the writes end. */
+    private void settle() {
+        for (int round = 0; round < 4; round++) {
+            writes = 0;
+            living.forEach(node -> node.declared.reconcile());
+        }
+        assertThat(writes).as("writes in the steady state").isZero();
+    }
+
+    /** Lets every node submit the due runs, and execute those that have one of its names. */
+    private void runDue() {
+        for (TestScheduler node : living) {
+            int before;
+            do {
+                before = runs.size();
+                node.scheduler.poll();
+                store.schedules().declared().stream()
+                        .filter(row -> row.run() != null)
+                        .map(row -> database.task(row.run().id()))
+                        .filter(run -> node.registry.find(run.task()).isPresent()
+                                && !store.paused().contains(run.task()))
+                        .forEach(this::execute);
+            } while (runs.size() > before);
+        }
+    }
+
+    private void execute(TaskRecord run) {
+        runs.add(run.schedule().scheduledFor());
+        database.write(Transitions.markSucceeded(database.start(run, NodeLoss.RERUN), database.now, "null"));
+    }
+
+    private void pass(int minutes) {
+        for (int i = 0; i < minutes; i++) {
+            database.now = database.now.plusSeconds(60);
+            settle();
+            runDue();
+        }
+    }
+
+    private List<Long> minutesOfRuns() {
+        return runs.stream()
+                .map(run -> Duration.between(START.minusSeconds(30), run).toMinutes())
+                .toList();
+    }
+
+    private static HaSchedule schedule(TestScheduler node) {
+        return node.schedules
+                .find(node.registry.all().iterator().next().name(), "")
+                .orElseThrow();
+    }
+
+    private void assertTimesOf(String method) {
+        settle();
+        for (TestScheduler node : living) {
+            assertThat(schedule(node).timings()).isEqualTo(task(method).timings());
+        }
+    }
+
+    @Test
+    void theScheduleHasThePriorityOfTheNewestVersion() {
+        start((String) null, "two");
+        TestScheduler canary = start((String) null, "urgent");
+        pass(1);
+        assertThat(store.schedules().declared().get(0).template().priority()).isEqualTo(7);
+
+        stop(canary);
+        pass(1);
+
+        assertThat(store.schedules().declared().get(0).template().priority()).isZero();
+    }
+
+    @Test
+    void aCanaryThatStopsGivesTheTimesBack() {
+        start((String) null, "two");
+        pass(2);
+        TestScheduler canary = start((String) null, "three");
+        assertTimesOf("three");
+        pass(5);
+
+        stop(canary);
+
+        assertTimesOf("two");
+        pass(3);
+        assertThat(minutesOfRuns()).containsExactly(2L, 3L, 6L, 8L, 10L);
+    }
+
+    @Test
+    void theLastOldNodeThatRestartsDoesNotBecomeTheNewest() {
+        TestScheduler old = start((String) null, "two");
+        start((String) null, "three");
+        stop(old);
+        pass(5);
+
+        old = start((String) null, "two");
+        assertTimesOf("three");
+
+        stop(old);
+        database.now = database.now.plus(Declarations.RETENTION);
+        start((String) null, "two"); // A later release has the first times again.
+        assertTimesOf("two");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1.10.0, 1.9.3, two",
+        "v2, v1, two",
+        "2.0-SNAPSHOT, 1.9, two",
+        "1.9, 1.10, three",
+        "1.0, 1.0.0, three",
+        "9f3a2c1, 1b7d0e4, three",
+        "9876543, 1234567, three",
+        "2.0, , three"
+    })
+    void theHigherVersionWinsOrElseTheLaterOne(String first, String second, String winner) {
+        start(first, "two");
+        start(second, "three");
+
+        assertTimesOf(winner);
+    }
+
+    @Test
+    void aScheduleEndsWithItsLastNodeAndReturnsWithItsOverride() {
+        TestScheduler declaring = start("1", "two");
+        Timing override = task("three").timings().get(0);
+        declaring.schedules.override("a", "", override);
+        TestScheduler without = start("2");
+        pass(3);
+
+        stop(declaring);
+        assertThat(without.schedules.list(null, 10).stream().map(Schedules.ScheduleView::schedule))
+                .isEmpty();
+        assertThat(store.waiting()).isEmpty();
+        pass(6);
+
+        TestScheduler sameTimes = start("3", "three");
+        pass(1);
+        assertThat(minutesOfRuns()).containsExactly(3L, 6L, 9L);
+        stop(sameTimes, without);
+        TestScheduler back = start("1", "two");
+        assertTimesOf("three");
+        back.schedules.override("a", "", null);
+        assertTimesOf("two");
+    }
+
+    @Test
+    void aScheduleThatEndedLongAgoStartsAnew() {
+        TestScheduler declaring = start("1", "two");
+        start("2");
+        stop(declaring);
+        database.now = database.now.plus(DeclaredSchedules.RESUMABLE_FOR);
+        pass(1);
+        assertThat(store.schedules().declared()).isEmpty();
+
+        start("3", "two");
+        pass(1);
+
+        assertThat(runs).hasSize(1);
+    }
+
+    @Test
+    void aDispatcherEndsNoSchedule() {
+        TestScheduler declaring = start("1", "two");
+        Node worker = member("1");
+        TestScheduler dispatcher = start(new Node(
+                worker.id(), worker.incarnation(), worker.uri(), worker.state(), false, false, 1, null, START));
+
+        stop(declaring);
+
+        assertThat(dispatcher.schedules.find("a", "")).isPresent();
+    }
+
+    @Test
+    void aChainOfRenamesAndItsRollbackKeepOneSchedule() {
+        TestScheduler previous = start("1", "two");
+        previous.schedules.override("a", "", task("three").timings().get(0));
+        int version = 1;
+        for (String method : List.of("renamed", "withoutFormerName", "renamedAgain", "renamed", "two")) {
+            TestScheduler next = start(String.valueOf(++version), method);
+            pass(3);
+            stop(previous);
+            pass(3);
+            previous = next;
+        }
+
+        assertThat(minutesOfRuns()).containsExactly(3L, 6L, 9L, 12L, 15L, 18L, 21L, 24L, 27L, 30L);
+        assertThat(previous.schedules.list(null, 10).stream().map(Schedules.ScheduleView::schedule))
+                .singleElement()
+                .satisfies(schedule -> assertThat(schedule.totals().runs()).isEqualTo(10));
+    }
+
+    @Test
+    void listsAndCountsOmitFormerNamesAndEndedSchedules() {
+        TestScheduler renamed = start("1", "renamed");
+        assertThat(renamed.schedules.list(null, 10).stream().map(Schedules.ScheduleView::schedule))
+                .extracting(HaSchedule::task)
+                .containsExactly("b");
+
+        TestScheduler without = start("2");
+        stop(renamed);
+
+        assertThat(without.schedules.list(null, 10).stream().map(Schedules.ScheduleView::schedule))
+                .isEmpty();
+        assertThat(store.counts().byTask()).isEmpty();
+    }
+
+    @Test
+    void aRunThatWaitsUnderANewNameRunsAfterARollback() {
+        TestScheduler renamed = start("2", "renamed");
+        database.now = START.plusSeconds(120);
+        renamed.scheduler.poll();
+        stop(renamed);
+
+        start("1", "two");
+        pass(2);
+
+        assertThat(minutesOfRuns()).containsExactly(2L, 4L);
+    }
+
+    @Test
+    void theWaitingRunOfAnEndedScheduleIsCancelledAndCaughtUpLater() {
+        TestScheduler declaring = start("1", "two");
+        database.now = START.plusSeconds(120);
+        declaring.scheduler.poll();
+        start("2");
+        stop(declaring);
+        pass(1);
+        assertThat(store.waiting()).isEmpty();
+
+        start("1", "two");
+        pass(1);
+
+        assertThat(minutesOfRuns()).containsExactly(2L, 4L);
+    }
+
+    @Test
+    void aPauseMovesWithTheSchedule() {
+        TestScheduler old = start("1", "two");
+        store.pause("a");
+        TestScheduler renamed = start("2", "renamed");
+        stop(old, renamed);
+        stop(start("2", "renamed"));
+
+        start("3", "withoutFormerName");
+        pass(4);
+
+        assertThat(runs).isEmpty();
+    }
+
+    @Test
+    void formerNamesThatAreAddedLateJoinTheTwoSchedules() {
+        start("1", "two");
+        start("2", "withoutFormerName");
+        pass(2);
+        start("3", "renamed");
+        pass(4);
+
+        assertThat(minutesOfRuns()).containsExactly(2L, 2L, 4L, 6L);
+    }
+
+    @Test
+    void aFormerNameCanBeUsedForANewTaskLater() {
+        stop(start("1", "renamed"));
+
+        start("2", "withoutFormerName", "three");
+        pass(3);
+
+        assertThat(minutesOfRuns()).containsExactly(2L, 3L);
+    }
+
+    @Test
+    void aFormerNameMustBeUnique() {
+        assertThatThrownBy(() -> new TaskRegistry(List.of(task("two"), task("renamed"))))
+                .isInstanceOf(InvalidTaskException.class)
+                .hasMessageContaining("former name 'a', which is also the name of task 'a'");
+        assertThatThrownBy(() -> new TaskRegistry(List.of(task("renamed"), task("five"))))
+                .hasMessageContaining("also a former name of task 'b'");
+    }
+
+    /**
+     * Starts and stops nodes in random order, and lets writes fail in the middle of a round. No time may run twice, and the times are those
+     * of the highest living version. If all versions have the same times, none may be missing either.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void versionsComeAndGoInRandomOrder(boolean sameTimes) {
+        List<String> versions = sameTimes
+                ? List.of("two", "renamed", "withoutFormerName", "renamedAgain")
+                : List.of("two", "three", "renamed", "five");
+        Logger log = (Logger) LoggerFactory.getLogger(DeclaredSchedules.class);
+        log.setLevel(Level.WARN);
+        try {
+            for (int seed = 0; seed < 10; seed++) {
+                history(seed, versions);
+                assertThat(runs).as("seed %d", seed).isSorted().doesNotHaveDuplicates();
+                if (sameTimes) {
+                    assertThat(runs)
+                            .as("seed %d", seed)
+                            .hasSize((int) Duration.between(START.minusSeconds(30), database.now)
+                                            .toMinutes()
+                                    / 2);
+                }
+            }
+        } finally {
+            log.setLevel(null);
+        }
+    }
+
+    private void history(int seed, List<String> versions) {
+        Random random = new Random(seed);
+        database.now = START;
+        database.clear();
+        living.clear();
+        runs.clear();
+        Map<TestScheduler, Integer> versionOf = new HashMap<>();
+        stop(start("1", "renamed")); // Links the names, as a rollout in order would have.
+        for (int step = 0; step < 40 || living.isEmpty(); step++) {
+            if (living.size() > random.nextInt(4)) {
+                living.remove(random.nextInt(living.size())).stop();
+            } else {
+                int version = random.nextInt(versions.size());
+                versionOf.put(start(String.valueOf(version), versions.get(version)), version);
+            }
+            if (!living.isEmpty()) {
+                TestScheduler unlucky = living.get(random.nextInt(living.size()));
+                writesUntilFailure = random.nextInt(4);
+                try {
+                    unlucky.declared.reconcile();
+                } catch (StoreUnavailableException e) {
+                    unlucky.stop();
+                    living.remove(unlucky);
+                }
+                writesUntilFailure = -1;
+                runDue();
+            }
+            pass(random.nextInt(3));
+            living.stream()
+                    .map(versionOf::get)
+                    .max(Comparator.naturalOrder())
+                    .ifPresent(newest -> assertTimesOf(versions.get(newest)));
+        }
+        pass(1);
+    }
+}

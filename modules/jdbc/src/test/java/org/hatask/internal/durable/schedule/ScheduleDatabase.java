@@ -1,0 +1,80 @@
+package org.hatask.internal.durable.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.internal.jdbc.tasks.ScheduleTableConformanceTest;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** A task store in H2 whose time the test sets, and whose writes of schedules the test can count or fail. */
+final class ScheduleDatabase implements AutoCloseable {
+
+    Instant now;
+    Runnable beforeWrite = () -> {};
+    final TaskStore store;
+    final JdbcTemplate jdbc;
+
+    ScheduleDatabase(Instant start) {
+        now = start;
+        DataSource source = new DriverManagerDataSource(
+                "jdbc:h2:mem:schedule-rules;DB_CLOSE_DELAY=-1;QUERY_CACHE_SIZE=100", "sa", "");
+        jdbc = new JdbcTemplate(source);
+        JdbcTaskStore real = ScheduleTableConformanceTest.open(source, Encryption.NONE);
+        ScheduleStore schedules = intercept(ScheduleStore.class, real.schedules(), call -> {
+            if (Set.of("insert", "update", "delete").contains(call.getMethod().getName())) {
+                beforeWrite.run();
+            }
+            return call.proceed();
+        });
+        store = intercept(
+                TaskStore.class, real, call -> switch (call.getMethod().getName()) {
+                    case "now" -> now;
+                    case "schedules" -> schedules;
+                    default -> call.proceed();
+                });
+        clear();
+    }
+
+    private static <T> T intercept(Class<T> type, T target, MethodInterceptor interceptor) {
+        ProxyFactory factory = new ProxyFactory(type, interceptor);
+        factory.setTarget(target);
+        return type.cast(factory.getProxy());
+    }
+
+    void clear() {
+        Stream.of("ha_schedule", "ha_task").forEach(table -> jdbc.execute("DELETE FROM " + table));
+        store.workers().forEach(store::release);
+        store.paused().forEach(store::resume);
+    }
+
+    TaskRecord task(String id) {
+        return store.find(List.of(id)).get(0);
+    }
+
+    TaskRecord write(TaskRecord changed) {
+        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        return changed.withVersion(changed.version() + 1);
+    }
+
+    TaskRecord start(TaskRecord run, NodeLoss onNodeLoss) {
+        return write(run.leasedTo(new Lease("w.1", "n1")).started(now, 0, onNodeLoss));
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,695 @@
+package org.hatask.internal.durable.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.TimeZone;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.hatask.HaSchedule;
+import org.hatask.HaTask;
+import org.hatask.Misfire;
+import org.hatask.NodeLoss;
+import org.hatask.Retry;
+import org.hatask.ScheduleMissedEvent;
+import org.hatask.TaskState;
+import org.hatask.Timing;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.TaskRuns;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.scheduling.annotation.Scheduled;
+
+@ExtendWith(OutputCaptureExtension.class)
+class SchedulesTest {
+
+    static class Jobs {
+
+        @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
+        @HaTask(name = "nightly")
+        public void nightly() {}
+    }
+
+    static class LaterJobs {
+
+        @Scheduled(cron = "0 0 4 * * *", zone = "UTC")
+        @HaTask(name = "nightly", retry = @Retry(maxAttempts = 3))
+        public void nightly() {}
+    }
+
+    static class Often {
+
+        @Scheduled(cron = "* * * * * *", zone = "UTC")
+        @HaTask(name = "often", retry = @Retry(maxAttempts = 3))
+        public void often() {}
+
+        @Scheduled(cron = "* * * * * *", zone = "UTC")
+        @HaTask(name = "each", retry = @Retry(maxAttempts = 3), misfire = Misfire.RUN_ALL)
+        public void each() {}
+
+        @Scheduled(fixedRate = 60_000)
+        @HaTask(name = "rate")
+        public void rate() {}
+
+        @Scheduled(fixedDelay = 60_000, initialDelay = 5_000)
+        @HaTask(name = "delay")
+        public void delay() {}
+
+        @Scheduled(cron = "0 0 2 * * *")
+        @HaTask(name = "anywhere")
+        public void anywhere() {}
+
+        @Scheduled(cron = "0 * * * * *", zone = "UTC")
+        @HaTask(name = "skipping", misfire = Misfire.SKIP)
+        public void skipping() {}
+    }
+
+    private static final Duration LEASE = Duration.ofSeconds(15);
+
+    private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no books", null);
+
+    @AutoClose
+    private final ScheduleDatabase database = new ScheduleDatabase(at("01T12:00"));
+
+    private final TaskStore store = database.store;
+    private final List<ScheduleMissedEvent> missed = new ArrayList<>();
+    private final List<TestScheduler> nodes = new ArrayList<>();
+    private TaskRecord claimed;
+
+    /** Starts a node. */
+    private Schedules node(TaskDefinition... tasks) {
+        ClusterState cluster = new ClusterState(
+                aNode("n1", "i" + nodes.size()).at("http://h:1").build(), Runnable::run);
+        TestScheduler node =
+                new TestScheduler(store, cluster, event -> missed.add((ScheduleMissedEvent) event), tasks).start();
+        nodes.add(node);
+        return node.schedules;
+    }
+
+    private Scheduler scheduler() {
+        return nodes.get(nodes.size() - 1).scheduler;
+    }
+
+    private static HaSchedule put(Schedules node, TaskDefinition task, String id, Timing timing, String arguments) {
+        return node.put(new DurableTasks.CheckedCall(task, arguments, null), id, timing);
+    }
+
+    /** Returns the only schedule of the task, after the scheduler has handled a finished run. */
+    private Schedule only(String task) {
+        List<Schedule> all = store.schedules().list(task, 2);
+        assertThat(all).hasSize(1);
+        return scheduler().settle(all.get(0).key()).orElseThrow();
+    }
+
+    /** Returns the current run, after the scheduler has submitted a due one. */
+    private TaskRecord current(String task) {
+        scheduler().poll();
+        return database.task(only(task).run().id());
+    }
+
+    private UnaryOperator<TaskRecord> begin(String task) {
+        return begin(task, NodeLoss.RERUN);
+    }
+
+    private UnaryOperator<TaskRecord> begin(String task, NodeLoss onNodeLoss) {
+        return begin(current(task), onNodeLoss);
+    }
+
+    /** Claims the run and checks whether the run may start. */
+    private UnaryOperator<TaskRecord> begin(TaskRecord run, NodeLoss onNodeLoss) {
+        claimed = database.start(run, onNodeLoss);
+        return scheduler()
+                .replacementStep(new Schedule.Key(run.task(), run.schedule().scheduleId()), claimed);
+    }
+
+    /** Changes the run that was claimed last. */
+    private void change(UnaryOperator<TaskRecord> step) {
+        claimed = database.write(step.apply(claimed));
+    }
+
+    private void run(String task, Duration takes) {
+        assertThat(begin(task)).isNull();
+        database.now = database.now.plus(takes);
+        change(found -> Transitions.markSucceeded(found, database.now, "null"));
+    }
+
+    private static Instant at(String text) {
+        return Instant.parse("2026-06-" + text + ":00Z");
+    }
+
+    @Test
+    void allNodesShareOneScheduleThatWaitsForItsNextTimeAfterARun() {
+        Schedules first = node(Tasks.of(Jobs.class, "nightly"));
+        node(Tasks.of(Jobs.class, "nightly"));
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+
+        database.now = at("02T02:00");
+        run("nightly", Duration.ofHours(1));
+        scheduler().poll();
+
+        assertThat(first.recentDurations(claimed)).containsExactly(Duration.ofHours(1));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("03T02:00"));
+        assertThat(missed).isEmpty();
+        assertThat(first.find("nightly", "").orElseThrow().last())
+                .extracting(HaSchedule.Run::outcome)
+                .isEqualTo("SUCCEEDED");
+    }
+
+    @Test
+    void oneRunCoversAllMissedTimesAndAnEventIsPublished() {
+        node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("04T09:00");
+
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("02T02:00"), 3, Misfire.RUN_ONCE));
+        assertThat(only("nightly").dueAt()).isEqualTo(at("05T02:00"));
+    }
+
+    @Test
+    void runsFailuresAndMissedTimesAreCounted() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("04T09:00");
+        run("nightly", Duration.ofMinutes(1));
+        database.now = at("05T02:00");
+        begin("nightly", NodeLoss.FAIL);
+        change(found -> Transitions.markLost(found, database.now, "dead", 3));
+        database.now = database.now.plus(LEASE);
+        node.run("nightly", "", null);
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(node(Tasks.of(LaterJobs.class, "nightly"))
+                        .find("nightly", "")
+                        .orElseThrow()
+                        .totals())
+                .isEqualTo(new HaSchedule.Totals(3, 1, 3, at("02T02:00")));
+    }
+
+    @Test
+    void aSkippedRunWaitsForTheNextPlannedTime() {
+        node(Tasks.of(Often.class, "skipping"));
+        database.now = at("01T12:05").plusSeconds(30);
+
+        UnaryOperator<TaskRecord> instead = begin("skipping");
+        change(instead);
+
+        assertThat(only("skipping").dueAt()).isEqualTo(at("01T12:06"));
+        assertThat(claimed.attempts()).isEmpty();
+        assertThat(missed)
+                .singleElement()
+                .extracting(ScheduleMissedEvent::times)
+                .isEqualTo(5);
+    }
+
+    @Test
+    void aRateKeepsItsRhythmAndADelayCountsFromTheEnd() {
+        node(Tasks.of(Often.class, "rate"), Tasks.of(Often.class, "delay"));
+        run("rate", Duration.ofSeconds(70));
+        assertThat(only("rate").dueAt()).as("the one that passed meanwhile").isEqualTo(at("01T12:01"));
+        run("rate", Duration.ofSeconds(1));
+        assertThat(only("rate").dueAt()).isEqualTo(at("01T12:02"));
+
+        run("delay", Duration.ofSeconds(9));
+        assertThat(only("delay").dueAt()).isEqualTo(at("01T12:02").plusSeconds(20));
+    }
+
+    @Test
+    void nodesInTwoTimeZonesUseOneZoneAndLogAWarning(CapturedOutput output) {
+        TimeZone here = TimeZone.getDefault();
+        try {
+            TimeZone.setDefault(TimeZone.getTimeZone("Europe/Berlin"));
+            node(Tasks.of(Often.class, "anywhere"));
+            assertThat(output).doesNotContain("without a time zone");
+            TimeZone.setDefault(TimeZone.getTimeZone("America/New_York"));
+            node(Tasks.of(Often.class, "anywhere"));
+        } finally {
+            TimeZone.setDefault(here);
+        }
+
+        assertThat(only("anywhere").dueAt()).isEqualTo(at("02T00:00"));
+        assertThat(output)
+                .contains(
+                        "Task anywhere is scheduled without a time zone. The cluster keeps using Europe/Berlin, although the "
+                                + "default zone of this node is America/New_York");
+    }
+
+    @Test
+    void anUpgradeAppliesItsTimingsAndARollbackMissesNoRun() {
+        node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T01:59");
+        node(Tasks.of(LaterJobs.class, "nightly"));
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T04:00"));
+        assertThat(only("nightly").template().maxAttempts()).isEqualTo(3);
+
+        database.now = at("02T03:00");
+        nodes.forEach(TestScheduler::stop);
+        node(Tasks.of(Jobs.class, "nightly"));
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("03T02:00"));
+    }
+
+    @Test
+    void operatorsChangeItForTheWholeClusterAndTakeThatBack() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.override("nightly", "", Timing.cron("0 0 5 * * *", ZoneOffset.UTC));
+        node(Tasks.of(LaterJobs.class, "nightly"));
+        assertThat(only("nightly").dueAt())
+                .as("a node that starts in the meantime")
+                .isEqualTo(at("02T05:00"));
+
+        HaSchedule restored = node.override("nightly", "", null).orElseThrow();
+
+        assertThat(restored.next()).isEqualTo(at("02T04:00"));
+        assertThat(restored.declared()).isNull();
+        assertThat(node.override("nothing", "", null)).isEmpty();
+    }
+
+    @Test
+    void restoreDoesNotMakeUpForTheTimesThatTheOverrideSkipped() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.override("nightly", "", Timing.cron("0 0 0 1 1 *", ZoneOffset.UTC));
+        database.now = at("05T09:00");
+
+        node.override("nightly", "", null);
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("06T02:00"));
+    }
+
+    @Test
+    void aManualRunReplacesNoPlannedRun() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.run("nightly", "", null);
+        run("nightly", Duration.ofMinutes(1));
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+
+        assertThat(missed).isEmpty();
+    }
+
+    @Test
+    void aChangeThatIsTakenBackDuringItsRunLosesNoPlannedTime() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        node.override("nightly", "", Timing.cron("0 0 15 * * *", ZoneOffset.UTC));
+        database.now = at("01T15:00");
+        begin("nightly");
+
+        node.override("nightly", "", null);
+        change(found -> Transitions.markSucceeded(found, database.now, "null"));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+    }
+
+    @Test
+    void timesMissedAfterAllNodesDiedInARunAreReported() {
+        node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T02:00");
+        begin("nightly", NodeLoss.FAIL);
+        database.now = at("04T09:00");
+        change(found -> Transitions.markLost(found, database.now, "dead", 3));
+
+        database.now = database.now.plus(LEASE);
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("03T02:00"), 2, Misfire.RUN_ONCE));
+    }
+
+    @Test
+    void anInterruptedRunContinuesDaysLaterAndTheTimesBetweenAreMissed() {
+        node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T02:00");
+        begin("nightly");
+        String runId = current("nightly").id();
+        change(found -> Transitions.markInterrupted(found, database.now, "scaled to zero"));
+        database.now = at("04T09:00");
+
+        assertThat(current("nightly").id()).isEqualTo(runId);
+        run("nightly", Duration.ofMinutes(1));
+        assertThat(missed).isEmpty();
+        run("nightly", Duration.ofMinutes(1));
+
+        assertThat(missed).containsExactly(new ScheduleMissedEvent("nightly", "", at("03T02:00"), 2, Misfire.RUN_ONCE));
+    }
+
+    @Test
+    void aPausedScheduleStaysPausedWhenItIsPutAgain() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Schedules node = node();
+        put(node, task, "anna", often, "[]");
+        put(node, task, "bert", often, "[]");
+
+        node.pause("nightly", "anna", true);
+
+        assertThat(put(node, task, "anna", often, "[]").dueAt()).isAfter(at("30T00:00"));
+        assertThat(node.find("nightly", "bert").orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
+        assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(at("01T12:05"));
+    }
+
+    @Test
+    void resumingStartsNoRunThatOverlapsALostRun() {
+        Schedules node = node();
+        put(node, Tasks.of(Jobs.class, "nightly"), "anna", Timing.atRate(Duration.ofSeconds(1)), "[]");
+        database.now = at("01T12:05");
+        begin("nightly", NodeLoss.FAIL);
+        node.pause("nightly", "anna", true);
+        change(found -> Transitions.markLost(found, database.now, "frozen", 3));
+
+        assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(database.now.plus(LEASE));
+    }
+
+    @Test
+    void aScheduleRemovedAndPutAgainDuringARunKeepsItsFirstTime() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Schedules node = node();
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        database.now = at("01T12:05");
+        begin("nightly");
+
+        node.remove("nightly", "anna");
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[]");
+        change(found -> Transitions.markSucceeded(found, database.now, "null"));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:14"));
+    }
+
+    @Test
+    void aScheduleRemovedDuringARunIsNotRetried() {
+        Schedules node = node();
+        put(node, Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        database.now = at("01T12:05");
+        begin("nightly");
+        node.remove("nightly", "anna");
+        change(found -> Transitions.markLost(found, database.now, "dead", 3));
+
+        change(begin(claimed, NodeLoss.RERUN));
+        scheduler().poll();
+
+        assertThat(claimed.state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(store.schedules().find(new Schedule.Key("nightly", "anna"))).isEmpty();
+    }
+
+    @Test
+    void aRunThatStartsJustBeforeItsTimeKeepsItAndSkipsNoTimeOfNewTimings() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T02:00");
+        scheduler().poll();
+        database.now = database.now.minusMillis(3); // The estimate of the store's clock is behind.
+        begin("nightly");
+
+        node.override("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
+
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("02T02:00"));
+        database.now = at("02T02:01");
+        change(found -> Transitions.markSucceeded(found, database.now, "null"));
+        assertThat(only("nightly").dueAt()).isEqualTo("2028-02-29T00:00:00Z");
+    }
+
+    @Test
+    void newTimingsCountFromTheChangeAlsoIfARunWaitsForItsRetry() {
+        TaskDefinition task = Tasks.of(LaterJobs.class, "nightly");
+        Schedules node = node();
+        put(node, task, "anna", Timing.cron("0 0 13 * * *", ZoneOffset.UTC), "[]");
+        database.now = at("01T13:00");
+        begin("nightly");
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, Duration.ofMinutes(40)));
+
+        database.now = at("01T13:20");
+        put(node, task, "anna", Timing.cron("0 10,30 13 * * *", ZoneOffset.UTC), "[]");
+
+        database.now = at("01T13:40");
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T13:00"));
+        run("nightly", Duration.ZERO);
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T13:30"));
+    }
+
+    @Test
+    void missedTimesOfFormerTimingsRunBeforeThoseOfTheNewTimings() {
+        Schedules node = node(Tasks.of(Often.class, "each"));
+        Instant start = database.now;
+        database.now = start.plusSeconds(3);
+        node.override("each", "", Timing.cron("*/2 * * * * *", ZoneOffset.UTC));
+        database.now = start.plusSeconds(8);
+
+        List<Long> seconds = new ArrayList<>();
+        while (!only("each").dueAt().isAfter(database.now)) {
+            seconds.add(Duration.between(
+                            start, TaskRuns.scheduledTime(current("each")).orElseThrow())
+                    .toSeconds());
+            run("each", Duration.ZERO);
+        }
+
+        assertThat(seconds).containsExactly(1L, 2L, 3L, 4L, 6L, 8L);
+    }
+
+    @Test
+    void anOperatorStartsARunForAPastTimeAndThePlannedRunStillComes() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T02:00");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> node.run("nightly", "", at("03T02:00")))
+                .withMessageContaining("in the future");
+
+        node.run("nightly", "", at("01T02:00"));
+
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T02:00"));
+        assertThatIllegalStateException()
+                .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
+                .withMessageContaining("waits to start");
+        run("nightly", Duration.ofMinutes(1));
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("02T02:00"));
+        run("nightly", Duration.ofMinutes(1));
+        node.run("nightly", "", null);
+        assertThat(TaskRuns.scheduledTime(current("nightly")))
+                .as("the time of the command")
+                .contains(database.now);
+    }
+
+    @Test
+    void aChangeWithoutAZoneKeepsTheDeclaredZone() {
+        Schedules node = node();
+        put(node, Tasks.of(Jobs.class, "nightly"), "a", Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")), "[]");
+        node.override("nightly", "a", Timing.cron("0 0 3 * * *", ZoneId.of("Asia/Tokyo")));
+
+        node.override("nightly", "a", new Timing("0 0 4 * * *", null, null, null));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T02:00"));
+    }
+
+    @Test
+    void onlyARunForTheSameOrALaterTimeResolvesAFailure() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        for (String failed : List.of("01T05:00", "01T03:00")) {
+            node.run("nightly", "", at(failed));
+            begin("nightly");
+            change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
+        }
+
+        node.run("nightly", "", at("01T04:00"));
+        run("nightly", Duration.ofMinutes(1));
+        assertThat(node.find("nightly", "").orElseThrow().failedAt()).isNotNull();
+        assertThat(store.failedRuns(10)).hasSize(1);
+
+        node.run("nightly", "", at("01T05:00"));
+        run("nightly", Duration.ofMinutes(1));
+        scheduler().poll();
+        assertThat(store.failedRuns(10)).isEmpty();
+    }
+
+    @Test
+    void aScheduleShowsThePauseOfItsTask() {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        store.pause("nightly");
+
+        assertThat(node.run("nightly", "", at("01T02:00")).orElseThrow().paused())
+                .isTrue();
+
+        assertThat(node.list(null, 10)).singleElement().matches(view -> view.schedule()
+                .paused());
+        assertThatIllegalStateException()
+                .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
+                .withMessageContaining("2026-06-01T02:00:00Z waits until the task is resumed");
+    }
+
+    @Test
+    void theApplicationMakesSchedulesOfItsOwn() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Schedules node = node();
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[7]");
+        Schedule first = only("nightly");
+
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[7]");
+        assertThat(only("nightly")).as("nothing changed").isEqualTo(first);
+
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[8]");
+        assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:09"));
+        database.now = at("01T12:10");
+        assertThat(current("nightly").arguments()).isEqualTo("[8]");
+
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[9]");
+        assertThat(current("nightly").arguments())
+                .as("a run that has not started")
+                .isEqualTo("[9]");
+        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T12:09"));
+
+        assertThat(node.remove("nightly", "anna")).isTrue();
+        assertThat(node.remove("nightly", "anna")).isFalse();
+        assertThat(node.find("nightly", "anna")).isEmpty();
+        assertThat(store.waiting()).isEmpty();
+    }
+
+    @Test
+    void pollsReachEveryDueScheduleAndEveryFinishedRun() {
+        Schedules node = node();
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        IntStream.range(0, 250)
+                .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofMinutes(5)), "[]"));
+        database.now = at("01T12:05");
+
+        IntStream.range(0, 3).forEach(i -> assertThat(scheduler().poll()).isZero());
+        Schedule last = Collections.max(store.schedules().list(null, 999), Comparator.comparing(row -> row.run()
+                .id()));
+        database.write(Transitions.cancel(database.task(last.run().id()), database.now));
+        IntStream.range(0, 3).forEach(i -> scheduler().poll());
+
+        assertThat(store.schedules().find(last.key()).orElseThrow().dueAt()).isEqualTo(at("01T12:10"));
+    }
+
+    @Test
+    void aScheduleThatIsRemovedDuringARetryWaitAndPutAgainResumesNoCheckpoint() {
+        TaskDefinition task = Tasks.of(LaterJobs.class, "nightly");
+        Schedules node = node();
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[1]");
+        database.now = at("01T12:05");
+        begin("nightly");
+        change(found -> Transitions.withProgress(found, null, "7"));
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, Duration.ofHours(1)));
+
+        node.remove("nightly", "anna");
+        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[2]");
+        database.now = at("01T12:10");
+
+        assertThat(database.task(claimed.id()).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(current("nightly"))
+                .extracting(TaskRecord::arguments, TaskRecord::checkpoint, TaskRecord::attempt)
+                .containsExactly("[2]", null, 0);
+    }
+
+    @Test
+    void aFailedRunThatAnOperatorRetriesOverlapsNoOtherRun() {
+        node(Tasks.of(Often.class, "rate"));
+        begin("rate");
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
+        database.now = at("01T12:01");
+        scheduler().poll();
+
+        change(found -> Transitions.retry(found, database.now));
+        change(begin(claimed, NodeLoss.RERUN));
+        TaskRecord retried = claimed;
+        assertThat(retried.state()).isEqualTo(TaskState.PENDING);
+        run("rate", Duration.ofSeconds(1));
+        scheduler().poll();
+
+        assertThat(begin(retried, NodeLoss.RERUN)).isNull();
+        database.now = at("01T12:02");
+        assertThat(current("rate").id()).isEqualTo(retried.id());
+    }
+
+    @Test
+    void aScheduleContinuesIfItsRunIsCorrupt() {
+        node(Tasks.of(Often.class, "rate"));
+        database.jdbc.update(
+                "UPDATE ha_task SET attempts = '{' WHERE id = ?",
+                current("rate").id());
+
+        assertThat(only("rate").dueAt()).isEqualTo(at("01T12:01"));
+    }
+
+    private enum Which {
+        OFTEN,
+        EACH
+    }
+
+    /**
+     * Simulates a task that is due every second, on nodes that are slow, fail, die or are absent. A seed determines each history. The runs,
+     * in their order, must cover every second exactly once.
+     */
+    @ParameterizedTest
+    @EnumSource(Which.class)
+    void eachPlannedTimeIsCoveredOnceInRandomHistories(Which which) {
+        TaskDefinition task = Tasks.of(Often.class, which.name().toLowerCase(Locale.ROOT));
+        Map<String, Integer> seen = new TreeMap<>();
+        Logger log = (Logger) LoggerFactory.getLogger(MissedRuns.class);
+        log.setLevel(Level.ERROR); // Many of these runs are late.
+        try {
+            for (int seed = 0; seed < 25; seed++) {
+                history(task, new Random(seed), seed, seen);
+            }
+        } finally {
+            log.setLevel(null);
+        }
+        assertThat(seen).containsKeys("succeeded", "failed", "lost", "given back");
+    }
+
+    private void history(TaskDefinition definition, Random random, int seed, Map<String, Integer> seen) {
+        database.clear();
+        node(definition);
+        String task = definition.name();
+        Instant expected = database.now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        for (int run = 0; run < 20; run++) {
+            database.now = Timetable.later(database.now, only(task).dueAt())
+                    .plusMillis(random.nextInt(10) == 0 ? 30_000 : random.nextInt(1500));
+            do {
+                assertThat(begin(task)).isNull();
+                assertThat(claimed.schedule().scheduledFor())
+                        .as("seed %d, run %d", seed, run)
+                        .isEqualTo(expected);
+                database.now = database.now.plusMillis(random.nextInt(3000));
+                String what =
+                        List.of("succeeded", "failed", "lost", "given back").get(random.nextInt(4));
+                seen.merge(what, 1, Integer::sum);
+                change(record -> switch (what) {
+                    case "succeeded" -> Transitions.markSucceeded(record, database.now, "null");
+                    case "failed" ->
+                        Transitions.markFailed(
+                                record, database.now, FAILURE, random.nextBoolean() ? Duration.ZERO : null);
+                    case "lost" -> Transitions.markLost(record, database.now, "dead", 2);
+                    default -> Transitions.release(record, database.now);
+                });
+            } while (claimed.state().isOpen());
+            Instant covered =
+                    task.equals("each") ? expected : claimed.attempts().get(0).startedAt();
+            expected = covered.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import javax.sql.DataSource;
+import org.hatask.HaSchedule;
+import org.hatask.Misfire;
+import org.hatask.Timing;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.schedule.Declarations;
+import org.hatask.internal.durable.schedule.RunHistory;
+import org.hatask.internal.durable.schedule.RunTemplate;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.schedule.ScheduleStore;
+import org.hatask.internal.durable.schedule.Timetable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Tests the table of schedules, with and without encryption. Each {@link EncryptedStoreConformanceTest} runs these tests in its database. */
+public abstract class ScheduleTableConformanceTest {
+
+    private static final byte[] OLD = "the key that was until last week".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
+    private static final String SECRET = "IBAN-DE02";
+    private static final Instant NOW = Instant.parse("2026-03-29T02:30:00.120Z");
+
+    private final List<JdbcTaskStore> opened = new ArrayList<>();
+
+    abstract JdbcTemplate jdbc();
+
+    public static JdbcTaskStore open(DataSource source, Encryption encryption) {
+        JdbcTaskStore store = new JdbcTaskStore(
+                source,
+                new JdbcStoreSettings("ledger", "ha_task", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption));
+        store.afterPropertiesSet();
+        return store;
+    }
+
+    private JdbcTaskStore store(byte[]... keys) {
+        opened.add(
+                0,
+                open(
+                        jdbc().getDataSource(),
+                        keys.length == 0 ? Encryption.NONE : new Encryption(Encryption.Mode.ON, List.of(keys))));
+        return opened.get(0);
+    }
+
+    @AfterEach
+    void deleteSchedules() {
+        opened.forEach(JdbcTaskStore::close);
+        jdbc().execute("DELETE FROM ha_schedule");
+    }
+
+    static Schedule schedule(String id, Instant dueAt) {
+        Timetable daily = new Timetable(List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, dueAt, null);
+        return Schedule.create(
+                new Schedule.Key("mail", id),
+                dueAt,
+                daily,
+                Misfire.SKIP,
+                new RunTemplate("()void", "[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "own 1 0 alert"));
+    }
+
+    private static Schedule insert(ScheduleStore schedules, Schedule schedule) {
+        schedules.insert(schedule);
+        return schedules.find(schedule.key()).orElseThrow();
+    }
+
+    private static Schedule withAllValues(long version) {
+        List<Timing> timings =
+                List.of(Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")), Timing.withDelay(Duration.ofMillis(5)));
+        HaSchedule.FinishedRun run =
+                new HaSchedule.FinishedRun(NOW, NOW, Duration.ofMillis(7), 2, "n1", "FAILED", SECRET);
+        return new Schedule(
+                new Schedule.Key("mail", ""),
+                version,
+                NOW,
+                "post",
+                NOW.plusSeconds(1),
+                true,
+                new Timetable(
+                        timings,
+                        ZoneId.of("Asia/Tokyo"),
+                        StoredTimes.NEVER,
+                        new Timetable.FormerTimings(timings, NOW, NOW)),
+                timings,
+                Misfire.RUN_ALL,
+                schedule("", NOW).template(),
+                new Declarations(
+                        List.of(new Declarations.Declaration(List.of("mail"), "1.2", "settings", List.of("i1"), NOW))),
+                new Schedule.CurrentRun("r3", Schedule.RunKind.EXTRA),
+                new RunHistory(
+                        new HaSchedule.Totals(3, 2, 1, NOW),
+                        List.of(new RunHistory.PastRun("r2", run)),
+                        "r1",
+                        NOW.plusSeconds(2),
+                        NOW.plusSeconds(3)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void everyValueIsReadBack(boolean encrypted) {
+        ScheduleStore schedules = (encrypted ? store(KEY) : store()).schedules();
+
+        assertThat(insert(schedules, withAllValues(0))).isEqualTo(withAllValues(1));
+        assertThat(schedules.update(withAllValues(1))).isTrue();
+
+        assertThat(schedules.declared()).containsExactly(withAllValues(2));
+        assertThat(schedules.poll(NOW, "", 10)).hasSize(1);
+        assertThat(schedules.poll(NOW, "r3", 10)).isEmpty();
+        assertThat(jdbc().queryForList("SELECT * FROM ha_schedule").toString().contains(SECRET))
+                .isEqualTo(!encrypted);
+    }
+
+    @Test
+    void idsAreComparedExactlyAndASecondInsertChangesNothing() {
+        ScheduleStore schedules = store().schedules();
+        List<String> ids = List.of("", "A", "a", "a ", "€".repeat(150));
+
+        ids.forEach(id -> schedules.insert(schedule(id, NOW)));
+        ids.forEach(id -> schedules.insert(schedule(id, NOW.minusSeconds(1))));
+
+        assertThat(schedules.list(null, 10)).extracting(row -> row.key().id()).isEqualTo(ids);
+        assertThat(schedules.list("mail", 2)).hasSize(2);
+        assertThat(schedules.poll(NOW.minusMillis(1), "", 10)).isEmpty();
+        assertThat(schedules.poll(NOW, "", 4)).hasSize(4);
+    }
+
+    @Test
+    void aChangeIsWrittenWithItsTasksOrNotAtAll() {
+        JdbcTaskStore store = store(KEY);
+        ScheduleStore schedules = store.schedules();
+        Schedule first = insert(schedules, schedule("", NOW));
+        TaskRecord run = first.template().toTask("r1", first.key(), NOW, NOW, "n1");
+        TaskRecord duplicate = first.template().toTask("r2", first.key(), NOW, NOW, "n2");
+
+        assertThat(schedules.update(List.of(first), List.of(run), List.of())).isTrue();
+        assertThat(schedules.update(List.of(first), List.of(duplicate), List.of()))
+                .isFalse();
+        schedules.delete(first);
+        Schedule second = schedules.find(first.key()).orElseThrow();
+        assertThat(schedules.update(List.of(second), List.of(), List.of(Transitions.cancel(run, NOW))))
+                .isFalse();
+
+        assertThat(store.find(List.of("r1", "r2"))).containsExactly(run.withVersion(1));
+        assertThat(schedules.isOpen("r1")).isTrue();
+        schedules.delete(second);
+        assertThat(schedules.find(first.key())).isEmpty();
+
+        jdbc().update("UPDATE ha_task SET scheduled_for = 1");
+        assertThat(store.find(List.of("r1"))).as("a forged planned time").isEmpty();
+    }
+
+    @Test
+    void corruptRowsAreQuarantinedAndStopNoOtherSchedule() {
+        assertQuarantined(
+                store(),
+                "timings = '{'",
+                "timings = '[{\"cron\":\"x\"}]'",
+                "timings = '" + Collections.nCopies(101, "{\"rate\":1}") + "'",
+                "declarations = '[{\"names\":[],\"settings\":\"\",\"nodes\":[]}]'",
+                "default_zone = 'Mars'",
+                "misfire = 'x'",
+                "run_id = 'x'",
+                "recent_runs = '[{}]'",
+                "declarations = '[null]'",
+                "priority = 99999",
+                "next_at = TIMESTAMP '1900-01-01 00:00:00'",
+                "paused = TRUE");
+    }
+
+    @Test
+    void withEncryptionAChangedRowIsQuarantined() {
+        assertQuarantined(
+                store(KEY),
+                "task = 'other'",
+                "on_failure = 'own 1 0 other'",
+                "signature = 'x'",
+                "max_attempts = 9",
+                "runs = 1",
+                "misfire = 'RUN_ALL'",
+                "seal = ''",
+                "version = 7",
+                "failed_run_id = 'x'",
+                "timings = '[]'");
+    }
+
+    private void assertQuarantined(JdbcTaskStore store, String... changes) {
+        ScheduleStore schedules = store.schedules();
+        for (int i = 0; i < changes.length; i++) {
+            schedules.insert(schedule("s" + i, NOW.minusSeconds(1)));
+            jdbc().update("UPDATE ha_schedule SET " + changes[i] + " WHERE id = 's" + i + "'");
+        }
+        schedules.insert(schedule("sound", NOW));
+
+        assertThat(schedules.poll(NOW, "", changes.length)).isEmpty();
+
+        assertThat(schedules.poll(NOW, "", 1)).extracting(row -> row.key().id()).containsExactly("sound");
+        assertThat(store.counts().unreadable()).isEqualTo(changes.length);
+    }
+
+    @Test
+    void aScheduleWaitsForItsKeyAndIsEncryptedAgainWithANewKey() {
+        Schedule stored = insert(store(OLD).schedules(), schedule("a", NOW));
+        JdbcTaskStore withNewKey = store(KEY);
+        ScheduleStore schedules = withNewKey.schedules();
+        withNewKey.checkKeys();
+        assertThat(schedules.find(stored.key())).isEmpty();
+        assertThat(withNewKey.withoutKey()).isOne();
+
+        store(KEY, OLD).checkKeys();
+
+        assertThat(schedules.find(stored.key())).map(Schedule::template).contains(stored.template());
+    }
+}

@@ -1,0 +1,269 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** Tests {@code @Scheduled @HaTask} on nodes without a task store, alone and beside nodes that have one. */
+@HaClusterTest(
+        nodes = 0,
+        classes = SchedulesWithoutStoreTest.Application.class,
+        properties = {"ha.task-store.type=none", "management.endpoints.web.exposure.include=ha"})
+@Timeout(120)
+class SchedulesWithoutStoreTest {
+
+    private static final String EVERY_SECOND = "cron=* * * * * *";
+    private static final String RUN_ALL = "ha.tasks.job.misfire=run-all";
+    private static final String WITH_STORE = "ha.task-store.type=jdbc";
+
+    private static final List<Start> STARTS = new CopyOnWriteArrayList<>();
+    private static final List<ScheduleMissedEvent> MISSED = new CopyOnWriteArrayList<>();
+    private static final AtomicInteger RUNNING = new AtomicInteger();
+    private static volatile CountDownLatch proceed;
+    private static volatile boolean broken;
+
+    private HaTestCluster cluster;
+
+    private record Start(String node, Instant planned, int attempt, boolean overlaps) {}
+
+    static class Jobs {
+
+        @Value("${ha.node.id}")
+        private String node;
+
+        @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "UTC")
+        @HaTask(name = "${job.name:job}")
+        public void job() throws InterruptedException {
+            TaskContext context = TaskContext.current();
+            STARTS.add(new Start(
+                    node, context.scheduledTime().orElseThrow(), context.attempt(), RUNNING.incrementAndGet() > 1));
+            try {
+                proceed.await();
+            } finally {
+                RUNNING.decrementAndGet();
+            }
+            if (broken) {
+                throw new IllegalStateException("the books do not balance");
+            }
+        }
+
+        @EventListener
+        public void on(ScheduleMissedEvent event) {
+            MISSED.add(event);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Boot.ImportDataSource
+    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
+    @Import(Jobs.class)
+    static class Application {}
+
+    @BeforeEach
+    void reset(HaTestCluster started) {
+        cluster = started;
+        STARTS.clear();
+        MISSED.clear();
+        proceed = new CountDownLatch(0);
+        broken = false;
+    }
+
+    private void startTwoNodes(String... properties) {
+        cluster.add("n1", properties);
+        cluster.add("n2", properties);
+    }
+
+    private static Start awaitStart(int number) {
+        await().atMost(TestNodes.TIMEOUT).until(() -> STARTS.size() >= number);
+        return STARTS.get(number - 1);
+    }
+
+    private static Start awaitMoreStarts() {
+        return awaitStart(STARTS.size() + 2);
+    }
+
+    private Start startEndlessRun(String... properties) {
+        proceed = new CountDownLatch(1);
+        startTwoNodes(properties);
+        cluster.moveClock(Duration.ofDays(1));
+        return awaitStart(1);
+    }
+
+    private void awaitConcern(String text, boolean present) {
+        await().atMost(TestNodes.TIMEOUT).until(() -> Stream.of("n1", "n2")
+                .allMatch(id -> Operator.read(cluster.node(id).context(), "status")
+                                .toString()
+                                .contains(text)
+                        == present));
+    }
+
+    private static void assertEachSecondRanOnce() {
+        List<Start> starts = List.copyOf(STARTS);
+        for (int i = 0; i < starts.size(); i++) {
+            assertThat(starts.get(i).planned())
+                    .isEqualTo(starts.get(0).planned().plusSeconds(i));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cluster, MASTER, true",
+        "cluster, WORKER, false",
+        "master-slave, WORKER, false",
+        "primary-backup, ANY, true"
+    })
+    void aRunStartsOnANodeWithItsRole(String topology, String role, boolean onMaster) {
+        startTwoNodes("ha.topology=" + topology, "ha.tasks.job.role=" + role);
+
+        for (String master : List.of("n2", "n1")) {
+            cluster.promote(master);
+            STARTS.clear();
+            cluster.moveClock(Duration.ofDays(1));
+
+            assertThat(awaitStart(1).node().equals(master)).isEqualTo(onMaster);
+        }
+    }
+
+    @Test
+    void eachPlannedTimeRunsOnceAlsoWhileTheTaskIsRenamed() {
+        startTwoNodes(EVERY_SECOND, RUN_ALL);
+        awaitMoreStarts();
+
+        String[] renamed = {
+            EVERY_SECOND, "job.name=work", "ha.tasks.work.misfire=run-all", "ha.tasks.work.former-names=job"
+        };
+        cluster.restart("n1", renamed);
+        awaitMoreStarts();
+        cluster.restart("n2", Arrays.copyOf(renamed, 3));
+        awaitMoreStarts();
+
+        assertEachSecondRanOnce();
+    }
+
+    @Test
+    void oneRunMakesUpForTheTimesAtWhichNoNodeRan() {
+        cluster.add("n1");
+        cluster.stop("n1");
+        cluster.moveClock(Duration.ofDays(3));
+
+        cluster.restart("n1");
+
+        Instant first = awaitStart(1).planned();
+        await().untilAsserted(() ->
+                assertThat(MISSED).containsExactly(new ScheduleMissedEvent("job", "", first, 3, Misfire.RUN_ONCE)));
+        cluster.moveClock(Duration.ofDays(1));
+        assertThat(awaitStart(2).planned()).isEqualTo(first.plus(Duration.ofDays(3)));
+    }
+
+    @Test
+    void aMissedTimeCanBeSkipped() {
+        cluster.add("n1", "ha.tasks.job.misfire=skip");
+
+        for (int round = 1; round <= 2; round++) {
+            cluster.moveClock(Duration.ofDays(2));
+            await().until(MISSED::size, Predicate.isEqual(round));
+        }
+
+        assertThat(STARTS).isEmpty();
+    }
+
+    @Test
+    void aRunStartsAgainIfItsNodeDiesAndFailsIfASecondNodeDies() {
+        Start first = startEndlessRun();
+
+        cluster.kill(first.node());
+        Start second = awaitStart(2);
+        assertThat(second).extracting(Start::planned, Start::attempt).containsExactly(first.planned(), 2);
+
+        cluster.restart(first.node());
+        cluster.kill(second.node());
+        cluster.restart(second.node());
+        awaitConcern("died or was disconnected during the run", true);
+        assertThat(STARTS).hasSize(2);
+    }
+
+    @Test
+    void aNodeThatIsCutOffStopsItsRunBeforeAnotherNodeRepeatsIt() {
+        Start first = startEndlessRun();
+
+        cluster.cut(first.node());
+
+        assertThat(awaitStart(2).overlaps()).isFalse();
+    }
+
+    @Test
+    void aRunThatAStopInterruptsIsNotRepeatedWithOnNodeLossFail() {
+        Start first =
+                startEndlessRun("ha.tasks.job.on-node-loss=fail", "spring.lifecycle.timeout-per-shutdown-phase=1s");
+
+        cluster.restart(first.node());
+
+        awaitConcern("The run was interrupted", true);
+        assertThat(STARTS).hasSize(1);
+    }
+
+    @Test
+    void aFailedRunIsRetriedAndThenReportedUntilADismissalOrASuccess() {
+        broken = true;
+        startTwoNodes("ha.tasks.job.retry.max-attempts=2");
+
+        cluster.moveClock(Duration.ofDays(1));
+        awaitConcern("do not balance", true);
+        assertThat(STARTS).extracting(Start::attempt).containsExactly(1, 2);
+
+        assertThat(cluster.node("n1").bean(TaskManager.class).dismissSchedules("job"))
+                .isOne();
+        awaitConcern("do not balance", false);
+        cluster.moveClock(Duration.ofDays(1));
+        awaitConcern("do not balance", true);
+
+        broken = false;
+        cluster.moveClock(Duration.ofDays(1));
+        awaitConcern("do not balance", false);
+    }
+
+    @Test
+    void noTimeRunsTwiceWhileATaskStoreIsAddedRemovedAndAddedAgain() {
+        cluster.add("n1", EVERY_SECOND, RUN_ALL);
+        awaitMoreStarts();
+
+        cluster.add("n2", EVERY_SECOND, RUN_ALL, WITH_STORE);
+        assertThat(awaitMoreStarts().node()).isEqualTo("n2");
+        assertEachSecondRanOnce();
+
+        cluster.stop("n2");
+        assertThat(awaitMoreStarts().node()).isEqualTo("n1");
+        cluster.restart("n2", EVERY_SECOND, RUN_ALL, WITH_STORE);
+        assertThat(awaitMoreStarts().node()).isEqualTo("n2");
+
+        assertThat(STARTS.stream().map(Start::planned).toList()).isSorted().doesNotHaveDuplicates();
+    }
+}
