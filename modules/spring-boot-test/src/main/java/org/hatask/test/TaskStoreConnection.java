@@ -41,7 +41,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
             clock.attach(store::setClockOffset);
- return wrap(store);
+            return wrap(store);
         } else if (bean instanceof TaskManager manager) {
             clock.attach(manager::setClockOffset);
         }

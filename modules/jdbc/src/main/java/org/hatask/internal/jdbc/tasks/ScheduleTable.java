@@ -29,7 +29,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     private static final String UNCHANGED = KEY + " AND version = :version AND created_at = :created_at";
 
     /** The form of the first condition keeps the planner from using the index of quarantined rows. */
- private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptableSchedule}}";
+    private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptableSchedule}}";
 
     private static final String INSERT =
             """
@@ -44,10 +44,10 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     static final String SELECT =
             "SELECT arguments, task_key, " + ScheduleColumns.SUMMARY + " FROM {schedules} WHERE " + READABLE;
 
-
-private static final String LIST = "{first :atMost %s AND {filter moved_to IS NULL AND ended_at IS NULL} %s}";
-private static final String LIST_ALL = LIST.formatted(summaries(index("by_id")), "ORDER BY {h2 cluster,} id, task");
-private static final String LIST_OF_TASK = LIST.formatted(summaries("{primaryKey}"), "AND task = :task ORDER BY {h2 cluster, task,} id");
+    private static final String LIST = "{first :atMost %s AND {filter moved_to IS NULL AND ended_at IS NULL} %s}";
+    private static final String LIST_ALL = LIST.formatted(summaries(index("by_id")), "ORDER BY {h2 cluster,} id, task");
+    private static final String LIST_OF_TASK =
+            LIST.formatted(summaries("{primaryKey}"), "AND task = :task ORDER BY {h2 cluster, task,} id");
 
     private static final String POLL = """
             ({first :atMost %s AND s.due_at BETWEEN :earliest AND :until ORDER BY {h2 cluster,} s.due_at})
@@ -62,14 +62,15 @@ private static final String LIST_OF_TASK = LIST.formatted(summaries("{primaryKey
             + " AND version = :version AND quarantined = FALSE";
 
     private static String summaries(String indexHint) {
- return "SELECT " + ScheduleColumns.SUMMARY + " FROM {schedules} s " + indexHint + " WHERE cluster = {cluster} AND " + READABLE;
-}
+        return "SELECT " + ScheduleColumns.SUMMARY + " FROM {schedules} s " + indexHint
+                + " WHERE cluster = {cluster} AND " + READABLE;
+    }
 
-private static String index(String name) {
- return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{scheduleIndex}_" + name);
-}
+    private static String index(String name) {
+        return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{scheduleIndex}_" + name);
+    }
 
-private ScheduleColumns columns() {
+    private ScheduleColumns columns() {
         return new ScheduleColumns(connections.encryptedColumns(), connections.database());
     }
 
@@ -134,10 +135,7 @@ private ScheduleColumns columns() {
     public List<Schedule> list(@Nullable String task, int atMost) {
         return task == null
                 ? select(LIST_ALL, Map.of("atMost", atMost), false)
-                : select(
-                        LIST_OF_TASK,
-                        Map.of("task", task, "atMost", atMost),
-                        false);
+                : select(LIST_OF_TASK, Map.of("task", task, "atMost", atMost), false);
     }
 
     @Override

@@ -67,7 +67,7 @@ final class TaskTables {
                 table,
                 Map.ofEntries(
                         Map.entry("schedules", settings.scheduleTable()),
- Map.entry("scheduleIndex", StringUtils.unqualify(settings.scheduleTable())),
+                        Map.entry("scheduleIndex", StringUtils.unqualify(settings.scheduleTable())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),
                         Map.entry("keys", table + "_key"),
