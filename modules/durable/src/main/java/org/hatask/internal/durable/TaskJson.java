@@ -12,7 +12,6 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -20,12 +19,10 @@ import java.util.Optional;
 import org.hatask.NodeLoss;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
-import org.hatask.internal.durable.model.TaskFlow;
-import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts task records to and from JSON for the stores. Instants are written in ISO-8601, and null values are omitted. Unknown fields are
+ * Converts parts of stored tasks to and from JSON. Instants are written in ISO-8601, and null values are omitted. Unknown fields are
  * ignored, so that nodes of different versions can share a store.
  *
  * <p>Stored data is not trusted. For malformed or inconsistent JSON the read methods return an empty result and never throw. Thread-safe.
@@ -34,7 +31,6 @@ public final class TaskJson {
 
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
-            .addMixIn(TaskRecord.class, WithoutDefaultFlow.class)
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -42,28 +38,8 @@ public final class TaskJson {
                     JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
             .build();
 
-    private static final TypeReference<TaskRecord> RECORD = new TypeReference<>() {};
     private static final TypeReference<List<CompactAttempt>> ATTEMPTS = new TypeReference<>() {};
     private static final TypeReference<TaskFailure> FAILURE = new TypeReference<>() {};
-
-    /** Omits {@link TaskFlow#NONE} from the JSON of a record. */
-    private interface WithoutDefaultFlow {
-        @JsonInclude(value = JsonInclude.Include.CUSTOM, valueFilter = DefaultFlowFilter.class)
-        TaskFlow flow();
-    }
-
-    /** Jackson omits the values that a filter is equal to. */
-    private record DefaultFlowFilter() {
-        @Override
-        public boolean equals(@Nullable Object value) {
-            return TaskFlow.NONE.equals(value);
-        }
-
-        @Override
-        public int hashCode() {
-            return 0;
-        }
-    }
 
     /** An attempt as a JSON array with times in milliseconds. A database logs the attempts with each write of a task. */
     @JsonFormat(shape = JsonFormat.Shape.ARRAY)
@@ -124,29 +100,6 @@ public final class TaskJson {
     }
 
     private TaskJson() {}
-
-    /** Returns the record as UTF-8 JSON. The version is written as 0, because the store manages the version. */
-    public static byte[] write(TaskRecord task) {
-        try {
-            return JSON.writeValueAsBytes(task.withVersion(0));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("Cannot write task " + task + " as JSON", e);
-        }
-    }
-
-    /** Reads a record and sets its version. Returns empty if the JSON is invalid. */
-    public static Optional<TaskRecord> read(byte[] json, long version) {
-        try {
-            return Optional.ofNullable(JSON.readValue(json, RECORD)).map(task -> task.withVersion(version));
-        } catch (IOException | RuntimeException e) {
-            return Optional.empty();
-        }
-    }
-
-    /** Returns the number of bytes that the attempts take up in the result of {@link #write}. */
-    public static int sizeOfAttempts(TaskRecord task) {
-        return toJson(task.attempts()).getBytes(StandardCharsets.UTF_8).length;
-    }
 
     /** Writes attempts in the compact form for a column of their own. */
     public static String writeAttempts(List<TaskAttempt> attempts) {

@@ -2,16 +2,12 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import org.hatask.NodeLoss;
-import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
-import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,23 +41,6 @@ class TaskJsonTest {
             "{\"page\":1}");
 
     @Test
-    void onlyAFlowOtherThanTheDefaultIsWritten() {
-        TaskRecord plain =
-                TaskRecord.submitted("1", "mail", "()", "[]", Instant.EPOCH, "n1", null, Duration.ZERO, null, 1);
-        TaskRecord keyed = plain.withFlow(new TaskFlow("k", 0, false, null));
-        assertThat(TaskJson.write(plain)).asString().doesNotContain("flow");
-        assertThat(TaskJson.read(TaskJson.write(plain), 0)).contains(plain);
-        assertThat(TaskJson.read(TaskJson.write(keyed), 0)).contains(keyed);
-    }
-
-    @Test
-    void aRecordIsReadAsItWasWritten() {
-        assertThat(TaskJson.read(TaskJson.write(RUNNING), 5)).contains(RUNNING.withVersion(5));
-        TaskRecord done = Transitions.markSucceeded(RUNNING, NOW, "\"x\"");
-        assertThat(TaskJson.read(TaskJson.write(done), 6)).contains(done.withVersion(6));
-    }
-
-    @Test
     void partsAreReadAsTheyWereWritten() {
         assertThat(TaskJson.readAttempts(TaskJson.writeAttempts(RUNNING.attempts())))
                 .contains(RUNNING.attempts());
@@ -72,8 +51,8 @@ class TaskJsonTest {
 
     @Test
     void fieldsOfAnotherVersionAreIgnored() {
-        String json = new String(TaskJson.write(RUNNING), StandardCharsets.UTF_8).replaceFirst("\\{", "{\"new\":[1],");
-        assertThat(read(json)).contains(RUNNING);
+        String json = TaskJson.writeFailure(FAILURE).replaceFirst("\\{", "{\"new\":[1],");
+        assertThat(TaskJson.readFailure(json)).contains(FAILURE);
     }
 
     @ParameterizedTest
@@ -87,38 +66,7 @@ class TaskJsonTest {
                 "{\"id\":\"x\",\"state\":\"DREAMING\"}",
             })
     void malformedJsonIsReadAsEmpty(String json) {
-        assertThat(read(json)).isEmpty();
         assertThat(TaskJson.readAttempts("[" + json)).isEmpty();
         assertThat(TaskJson.readFailure(json)).isEmpty();
-    }
-
-    @Test
-    void anInconsistentRecordIsReadAsEmpty() {
-        String json = new String(TaskJson.write(RUNNING), StandardCharsets.UTF_8);
-        assertThat(read(json)).isPresent();
-        assertThat(read(json.replace("RUNNING", "PENDING"))).isEmpty();
-        assertThat(read(json.replace("\"task\":\"mail\"", "\"task\":null"))).isEmpty();
-        assertThat(read(json.replace("\"attempts\":[", "\"attempts\":[null,"))).isEmpty();
-        assertThat(read(json.replaceFirst("\"attempts\":\\[.*?]", "\"attempts\":[]")))
-                .isEmpty();
-        assertThat(read(json.replaceFirst("\"attempts\":\\[.*?],", ""))).isEmpty();
-        assertThat(read(json.replace("\"worker\":\"w.2\"", "\"worker\":null"))).isEmpty();
-        assertThat(read(json.replace("\"kind\":\"THREW\",", ""))).isEmpty();
-        assertThat(read(json.replace("\"dueAt\":\"2026", "\"dueAt\":\"+999999999")))
-                .isEmpty();
-        assertThat(read(json.replaceFirst("\"startedAt\":\"2026", "\"startedAt\":\"-2026")))
-                .isEmpty();
-        String done = new String(TaskJson.write(Transitions.markSucceeded(RUNNING, NOW, "1")), StandardCharsets.UTF_8);
-        assertThat(read(done)).isPresent();
-        assertThat(read(done.replace("SUCCEEDED\",\"submittedAt", "PENDING\",\"submittedAt")))
-                .isEmpty();
-        assertThat(read(done.replaceFirst(",\"endedAt\":\"[^\"]*\"}$", "}"))).isEmpty();
-        assertThat(read(json + "{}")).isEmpty();
-        assertThat(read(json.substring(0, json.length() - 1))).isEmpty();
-        assertThat(RUNNING.state()).isEqualTo(TaskState.RUNNING);
-    }
-
-    private static Optional<TaskRecord> read(String json) {
-        return TaskJson.read(json.getBytes(StandardCharsets.UTF_8), 0);
     }
 }

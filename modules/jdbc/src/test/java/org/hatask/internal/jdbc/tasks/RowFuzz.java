@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.hatask.HaTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskResultException;
@@ -25,6 +26,8 @@ import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.CodecException;
@@ -53,6 +56,10 @@ class RowFuzz {
             return value;
         }
     }
+
+    private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
+    private static final Lease LEASE = new Lease("w.1", "n1");
+    private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
 
     private static final TaskDefinition TASK = Tasks.of(Desk.class, "work");
     private static final PropagatedContext CONTEXT =
@@ -141,11 +148,42 @@ class RowFuzz {
     private static void run(TaskRecord claimed) {
         Instant now = store.now();
         TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
+        steps(running.state()).forEach(step -> step.apply(running).view());
         store.replace(List.of(Transitions.markSucceeded(running, now, "[1]")));
+    }
+
+    private static List<UnaryOperator<TaskRecord>> steps(TaskState state) {
+        return switch (state) {
+            case PENDING, RETRY_WAIT ->
+                List.of(
+                        task -> task.leasedTo(LEASE),
+                        task -> Transitions.markExpired(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
+            case LEASED ->
+                List.of(
+                        task -> task.started(NOW, 1, NodeLoss.RERUN),
+                        task -> Transitions.release(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
+            case RUNNING ->
+                List.of(
+                        task -> Transitions.markLost(task, NOW, "gone", 2),
+                        task -> Transitions.markInterrupted(task, NOW, "stopped"),
+                        task -> Transitions.release(task, NOW),
+                        task -> Transitions.markFailed(task, NOW, FAILURE, Duration.ofSeconds(1)),
+                        task -> Transitions.markSucceeded(task, NOW, "1"),
+                        task -> Transitions.park(task, NOW, "unreadable"),
+                        task -> Transitions.withProgress(task, "half", "{}"),
+                        task -> Transitions.markCancelled(task, NOW),
+                        task -> Transitions.cancel(task, NOW));
+            case FAILED -> List.of(task -> Transitions.retry(task, NOW));
+            case PARKED -> List.of(task -> Transitions.retry(task, NOW), task -> Transitions.cancel(task, NOW));
+            case SUCCEEDED, CANCELLED -> List.of();
+        };
     }
 
     private static void decode(TaskRecord task) {
         task.view();
+        steps(task.state()).forEach(step -> step.apply(task).view());
         CONTEXT.restore(EngineInternals.contextOf(task));
         CONTEXT.clear();
         decode(EngineInternals.argumentsOf(task), json -> Tasks.CODEC.readArguments(TASK, json)[0]);

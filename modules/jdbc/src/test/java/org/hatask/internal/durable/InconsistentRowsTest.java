@@ -1,0 +1,47 @@
+package org.hatask.internal.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class InconsistentRowsTest {
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "state = 'PENDING'",
+                "state = 'SUCCEEDED', worker = NULL, node_id = NULL",
+                "worker = NULL",
+                "ended_at = 1",
+                "due_at = 999999999999999999",
+                "attempts = '[]'",
+                "attempts = '[null]'",
+                "attempts = attempts || '{}'",
+                "attempts = REGEXP_REPLACE(attempts, '[0-9]{13}', '-99999999999999')",
+                "failure = '{\"message\":\"no\"}'"
+            })
+    void anInconsistentRowOfARunningTaskIsQuarantined(String change) {
+        TaskStore store = stores.open();
+        store.submit(List.of(
+                TaskRecord.submitted("t", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                        .leasedTo(new Lease("w.1", "n1"))
+                        .started(store.now(), 0, NodeLoss.RERUN)));
+        assertThat(store.find(List.of("t"))).hasSize(1);
+
+        stores.jdbc().update("UPDATE ha_task SET " + change);
+
+        assertThat(store.find(List.of("t"))).isEmpty();
+        assertThat(store.counts().unreadable()).isEqualTo(1);
+    }
+}
