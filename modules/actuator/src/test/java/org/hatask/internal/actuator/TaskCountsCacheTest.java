@@ -17,7 +17,7 @@ class TaskCountsCacheTest {
             () -> {
                 counted.incrementAndGet();
                 now.addAndGet(Duration.ofSeconds(2).toNanos());
-                return new TaskCounts(Map.of(), Map.of(), Map.of(), 0);
+                return new TaskCounts(Map.of(), Map.of(), 0);
             },
             now::get);
 

@@ -49,7 +49,7 @@ class TaskCountsRefresherTest {
         if (down) {
             throw new StoreUnavailableException("down", null);
         }
-        return new TaskCounts(Map.of("mail", Map.of(TaskState.PENDING, (long) number)), Map.of(), Map.of(), 0);
+        return new TaskCounts(Map.of("mail", Map.of(TaskState.PENDING, (long) number)), Map.of(), 0);
     }
 
     @AfterEach
