@@ -107,11 +107,12 @@ final class TaskStoreConnection implements BeanPostProcessor {
         List<?> tasks = arguments != null && arguments[0] instanceof List<?> list ? list : List.of();
         return switch (method.getName()) {
             case "now" -> Instant.now();
+            case "renew" -> true;
             case "replace" -> Collections.nCopies(tasks.size(), false);
             case "find", "summaries", "heldBy", "claim" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();
             case "release", "saveActivity" -> null;
-            default -> throw new StoreUnavailableException("The test has stopped or killed this node.", null);
+            default -> throw new StoreUnavailableException("the test has stopped or killed this node", null);
         };
     }
 }
