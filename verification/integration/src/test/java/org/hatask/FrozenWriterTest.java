@@ -53,6 +53,7 @@ class FrozenWriterTest {
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
+    @Boot.ImportDataSource
     @ImportAutoConfiguration({HaFenceAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     @Import(Ledger.class)
     static class Application {

@@ -81,7 +81,7 @@ class RenameTest {
     private static final String COMMANDS = "management.endpoint.ha.access=unrestricted";
 
     @Test
-    void withZooKeeper() throws Exception {
+    void withH2() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class, COMMANDS).withTasksInH2()) {
             deploy(nodes);
         }
