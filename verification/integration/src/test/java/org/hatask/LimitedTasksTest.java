@@ -145,8 +145,11 @@ class LimitedTasksTest {
         await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(() -> STARTS.contains("small"));
         Duration wait = Duration.ofNanos(System.nanoTime() - freed);
         assertThat(STARTS.indexOf("small")).isLessThanOrEqualTo(2);
-        await().atMost(LONG).until(() -> !operator.command("durable", "cancel", "task=flow.tenant", "state=pending")
-                .has("next"));
+        boolean hasMore;
+        do {
+            hasMore = operator.command("durable", "cancel", "task=flow.tenant", "state=pending")
+                    .has("next");
+        } while (hasMore);
 
         gate("small").complete(null);
         awaitSuccess(List.of(small));
