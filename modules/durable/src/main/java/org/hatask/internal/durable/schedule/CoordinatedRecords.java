@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -40,13 +39,17 @@ final class CoordinatedRecords {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+/** How long a gone incarnation is remembered. No record names it any more after a few rounds. */
+ private static final Duration RETENTION = Duration.ofMinutes(1);
+
     private final Store store;
     private final ClusterState cluster;
 
     /** The {@code nanoTime} from which an incarnation that is not a member counts as gone. */
     private final Map<String, Long> goneFrom = new HashMap<>();
 
-    private final Set<String> died = ConcurrentHashMap.newKeySet();
+    /** The {@code nanoTime} at which the death of an incarnation was reported. */
+ private final Map<String, Long> diedAt = new ConcurrentHashMap<>();
 
     /**
      * The copies of one schedule, as they were read.
@@ -74,7 +77,9 @@ final class CoordinatedRecords {
             goneFrom.clear();
             return List.of();
         }
-        List<Copies> found = new ArrayList<>();
+        long oldest = store.loop().nanoTime() - RETENTION.toNanos();
+ List.of(goneFrom, diedAt).forEach(times -> times.values().removeIf(time -> time - oldest < 0));
+ List<Copies> found = new ArrayList<>();
         int from = 0;
         for (TaskDefinition task : tasks) {
             found.add(parse(
@@ -141,7 +146,7 @@ final class CoordinatedRecords {
      */
     boolean isLive(String incarnation) {
         long now = store.loop().nanoTime();
-        if (died.contains(incarnation)) {
+        if (diedAt.containsKey(incarnation)) {
             return false;
         } else if (cluster.view().membersAndSelf().anyMatch(node -> node.incarnation()
                 .equals(incarnation))) {
@@ -155,6 +160,6 @@ final class CoordinatedRecords {
     }
 
     void onProcessDied(String incarnation) {
-        died.add(incarnation);
+        diedAt.put(incarnation, store.loop().nanoTime());
     }
 }
