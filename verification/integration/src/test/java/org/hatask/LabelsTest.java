@@ -26,14 +26,11 @@ import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -206,8 +203,7 @@ class LabelsTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void withoutALabelledNodeCallsFailAndStoredWorkWaits(HaTestCluster cluster, CapturedOutput output) {
+    void withoutALabelledNodeCallsFailAndStoredWorkWaits(HaTestCluster cluster) {
         HaTestNode plain = cluster.add("plain", "ha.election.wait=2s");
         Work work = plain.bean(Work.class);
         CompletableFuture<String> stored = work.stored();
