@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.hatask.HaTask;
 import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -76,6 +77,7 @@ public final class SimulatedSchedule {
     /** The planned time of the last run, until that run has succeeded. */
     private @Nullable Instant unfinished;
 
+    private @Nullable TaskRecord lastRun;
     private long failedRuns;
     private int started;
 
@@ -122,6 +124,11 @@ public final class SimulatedSchedule {
             }
             return;
         }
+        if (onNodeLoss == NodeLoss.RERUN && unfinished != null && replacesLastRunAfterRename(run)) {
+            expected = unfinished;
+            unfinished = null;
+        }
+        lastRun = run;
         long failed = worker.scheduler.failedRuns(run.task());
         if (unfinished != null && failed == failedRuns) {
             violations.accept("the run for " + unfinished + " neither succeeded nor counts as failed");
@@ -133,6 +140,12 @@ public final class SimulatedSchedule {
                     worker + " starts the run planned for " + planned + ", but the next planned time was " + expected);
         }
         expected = TaskRuns.startedAt(run).truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+    }
+
+    /** A task cannot change its name, so a rename repeats a lost run as a new task. */
+    private boolean replacesLastRunAfterRename(TaskRecord run) {
+        return !run.task().equals(lastRun.task())
+                && store.find(List.of(lastRun.id())).stream().allMatch(last -> last.state() == TaskState.CANCELLED);
     }
 
     /** The durable task worker of one node. */
