@@ -410,11 +410,18 @@ public class HaAutoConfiguration {
                         codec,
                         registrar::registry,
                         dispatcher::totals,
-                        beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0,
+                        task -> isScheduleEnabled(task, beans),
                         threads.callbacks(),
                         events::publish));
         node.setBeforeLeaving(manager::finish);
         return manager;
+    }
+
+    /** Follows Spring, which needs {@code @EnableScheduling} and does not schedule the methods of a mock. */
+    private static boolean isScheduleEnabled(TaskDefinition task, ConfigurableListableBeanFactory beans) {
+        Object bean = beans.getSingleton(task.beanName());
+        return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0
+                && (bean == null || !TestSupport.isMock(bean) || TestSupport.isSpy(bean));
     }
 
     private static WorkerSettings workerSettings(

@@ -49,9 +49,18 @@ final class TestSupport {
 
     /** Returns whether the bean, or the target behind its proxy, is a mock or spy of Mockito. */
     static boolean isMock(Object bean) {
+        return hasMockingDetail(bean, "isMock");
+    }
+
+    /** Returns whether the bean, or the target behind its proxy, is a spy of Mockito. */
+    static boolean isSpy(Object bean) {
+        return hasMockingDetail(bean, "isSpy");
+    }
+
+    private static boolean hasMockingDetail(Object bean, String detail) {
         Object target = AopProxyUtils.getSingletonTarget(bean);
         if (target != null) {
-            return isMock(target);
+            return hasMockingDetail(target, detail);
         }
         Method detailsOf =
                 find("org.mockito.Mockito", "mockingDetails", bean.getClass().getClassLoader(), Object.class);
@@ -59,8 +68,8 @@ final class TestSupport {
             return false;
         }
         Object details = ReflectionUtils.invokeMethod(detailsOf, null, bean);
-        Method isMock = ClassUtils.getMethod(detailsOf.getReturnType(), "isMock");
-        return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(isMock, details));
+        Method getter = ClassUtils.getMethod(detailsOf.getReturnType(), detail);
+        return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(getter, details));
     }
 
     private static @Nullable Method find(

@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
@@ -69,7 +70,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      *
      * @param registry supplies the tasks of this node, once the application has started
      * @param directCalls supplies the totals of the direct calls from this node, by task name
-     * @param schedules whether Spring's scheduling is enabled
+     * @param isScheduleEnabled whether this node declares the schedule of a {@code @Scheduled} task
      * @param callbacks runs the application's callbacks on result futures
      * @param events publishes application events
      */
@@ -82,7 +83,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
             ArgumentCodec codec,
             Supplier<TaskRegistry> registry,
             Supplier<Map<String, TaskStatistics.Totals>> directCalls,
-            boolean schedules,
+            Predicate<TaskDefinition> isScheduleEnabled,
             Executor callbacks,
             Consumer<Object> events) {}
 
@@ -133,7 +134,8 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Returns the tasks whose schedules this node declares. */
     List<TaskDefinition> declaredTasks() {
         return registry().all().stream()
-                .filter(task -> dependencies.schedules() && task.hasSchedule())
+                .filter(task ->
+                        task.hasSchedule() && dependencies.isScheduleEnabled().test(task))
                 .toList();
     }
 
