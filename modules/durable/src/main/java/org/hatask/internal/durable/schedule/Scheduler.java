@@ -62,6 +62,10 @@ final class Scheduler {
                 .toList();
         lastRunId = runIds.size() < PAGE_SIZE ? "" : Collections.max(runIds);
         Map<String, TaskRecord> runs = summaries(runIds);
+        if (page.size() - runIds.size() >= PAGE_SIZE) {
+            // Thousands of schedules may be due at once, and a @Scheduled method would miss its time behind them.
+            store.declared().stream().filter(this::isDue).forEach(page::add);
+        }
         // All nodes read the same page, and share its work if they take different orders.
         Collections.shuffle(page);
         for (Schedule schedule : page) {

@@ -586,6 +586,19 @@ class SchedulesTest {
     }
 
     @Test
+    void aDeclaredScheduleDoesNotWaitBehindManyDueSchedules() {
+        Schedules node = node(Tasks.of(Often.class, "skipping"));
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        IntStream.range(0, 101)
+                .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofSeconds(59)), "[]"));
+        database.now = at("01T12:01");
+
+        scheduler().poll();
+
+        assertThat(only("skipping").run()).isNotNull();
+    }
+
+    @Test
     void aScheduleThatIsRemovedDuringARetryWaitAndPutAgainResumesNoCheckpoint() {
         TaskDefinition task = Tasks.of(LaterJobs.class, "nightly");
         Schedules node = node();
