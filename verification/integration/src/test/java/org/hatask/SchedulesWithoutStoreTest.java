@@ -7,13 +7,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -47,6 +51,7 @@ class SchedulesWithoutStoreTest {
     private static final AtomicInteger RUNNING = new AtomicInteger();
     private static volatile CountDownLatch proceed;
     private static volatile boolean broken;
+    private static volatile Runnable lastStep;
 
     private HaTestCluster cluster;
 
@@ -68,6 +73,7 @@ class SchedulesWithoutStoreTest {
             } finally {
                 RUNNING.decrementAndGet();
             }
+            lastStep.run();
             if (broken) {
                 throw new IllegalStateException("the books do not balance");
             }
@@ -94,6 +100,7 @@ class SchedulesWithoutStoreTest {
         MISSED.clear();
         proceed = new CountDownLatch(0);
         broken = false;
+        lastStep = () -> {};
     }
 
     private void startTwoNodes(String... properties) {
@@ -228,6 +235,41 @@ class SchedulesWithoutStoreTest {
 
         awaitConcern("The run was interrupted", true);
         assertThat(STARTS).hasSize(1);
+    }
+
+    @Test
+    void aRollingUpdateDoesNotFailARunThatIgnoresItsInterrupt() {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        lastStep = end::join;
+        startTwoNodes("spring.lifecycle.timeout-per-shutdown-phase=1s");
+        cluster.moveClock(Duration.ofDays(1));
+        try {
+            cluster.stop(awaitStart(1).node());
+            cluster.stop(awaitStart(2).node());
+            cluster.add("n3");
+
+            assertThat(awaitStart(3).planned()).isEqualTo(awaitStart(1).planned());
+        } finally {
+            end.complete(null);
+        }
+    }
+
+    @Test
+    void aRunThatFailsBecauseAnExecutorHasShutDownStartsAgain() {
+        Start first = startEndlessRun();
+        lastStep = () -> {
+            throw new RejectedExecutionException("the executor has shut down");
+        };
+        ClusterState state = cluster.node(first.node()).bean(ClusterState.class);
+        state.addObserver(() -> {
+            if (state.view().self().state() == NodeState.DRAINING) {
+                proceed.countDown();
+            }
+        });
+
+        cluster.stop(first.node());
+
+        assertThat(awaitStart(2).planned()).isEqualTo(first.planned());
     }
 
     @Test

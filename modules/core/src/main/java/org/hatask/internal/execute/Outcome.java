@@ -5,8 +5,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.hatask.NoMasterException;
+import org.hatask.NoNodeAvailableException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +81,14 @@ public sealed interface Outcome {
         /** Returns whether the exception or one of its causes has this type. */
         public boolean isCausedBy(Class<? extends Throwable> type) {
             return causes().anyMatch(type::isInstance);
+        }
+
+        /** Returns whether a shutdown can cause the exception, because the application's executors close and other nodes may stop too. */
+        public boolean mayBeCausedByShutdown() {
+            return isCausedBy(RejectedExecutionException.class)
+                    || isCausedBy(CancellationException.class)
+                    || isCausedBy(NoNodeAvailableException.class)
+                    || isCausedBy(NoMasterException.class);
         }
 
         /**

@@ -3,12 +3,9 @@ package org.hatask.internal.durable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -18,8 +15,6 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.BatchResult;
-import org.hatask.NoMasterException;
-import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Partition;
@@ -58,13 +53,6 @@ final class AttemptRunner {
 
     /** How long an attempt may ignore the interrupt at its timeout before the attempt is recorded as timed out. */
     private static final Duration TIMEOUT_GRACE = Duration.ofSeconds(2);
-
-    /** The exceptions that a shutdown can cause in a task, because the application's executors close and other nodes may stop too. */
-    private static final List<Class<? extends Throwable>> SHUTDOWN_ERRORS = List.of(
-            RejectedExecutionException.class,
-            CancellationException.class,
-            NoNodeAvailableException.class,
-            NoMasterException.class);
 
     private final TaskStore store;
     private final WorkerLease lease;
@@ -307,7 +295,7 @@ final class AttemptRunner {
             ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
         if (stopReason.get() != StopReason.NONE
                 && outcome instanceof Outcome.Failed failed
-                && SHUTDOWN_ERRORS.stream().anyMatch(failed::isCausedBy)) {
+                && failed.mayBeCausedByShutdown()) {
             failedByShutdown.add(claimed.task().name());
             String type = failed.error().getClass().getName();
             return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);

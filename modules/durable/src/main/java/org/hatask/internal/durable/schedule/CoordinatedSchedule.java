@@ -45,13 +45,24 @@ record CoordinatedSchedule(
      * @param failures how many attempts have failed or timed out
      * @param nodeDeaths how many attempts were lost with their node
      * @param dueAt the earliest start of the next attempt
+     * @param ownerStops whether the owner is shutting down, so that its loss does not count as a node death
      */
     record OpenRun(
-            @Nullable String owner, Instant startedAt, int attempt, int failures, int nodeDeaths, Instant dueAt) {
+            @Nullable String owner,
+            Instant startedAt,
+            int attempt,
+            int failures,
+            int nodeDeaths,
+            Instant dueAt,
+            boolean ownerStops) {
 
         OpenRun {
             startedAt = StoredTimes.normalize(startedAt);
             dueAt = StoredTimes.normalize(dueAt);
+        }
+
+        OpenRun(@Nullable String owner, Instant startedAt, int attempt, int failures, int nodeDeaths, Instant dueAt) {
+            this(owner, startedAt, attempt, failures, nodeDeaths, dueAt, false);
         }
     }
 
@@ -116,6 +127,12 @@ record CoordinatedSchedule(
                                 now));
     }
 
+    CoordinatedSchedule withStoppingOwner() {
+        OpenRun open = Objects.requireNonNull(run);
+        return withRun(new OpenRun(
+                owner(), open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), open.dueAt(), true));
+    }
+
     /** Applies the outcome of the owner's attempt, with the rules of durable tasks. */
     CoordinatedSchedule afterAttempt(TaskDefinition definition, Outcome outcome, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
@@ -159,7 +176,7 @@ record CoordinatedSchedule(
     /** @param deaths 1 if the attempt may have killed a node, otherwise 0 */
     CoordinatedSchedule afterInterruption(TaskDefinition definition, int deaths, String reason, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
-        int nodeDeaths = open.nodeDeaths() + deaths;
+        int nodeDeaths = open.nodeDeaths() + (open.ownerStops() ? 0 : deaths);
         return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < TaskSupervisor.DEATHS_TO_PARK
                 ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), nodeDeaths, now))
                 : finish(definition, reason, now);

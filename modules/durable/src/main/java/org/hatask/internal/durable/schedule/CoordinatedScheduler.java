@@ -141,9 +141,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private CoordinatedSchedule execute(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
         OwnAttempt own = attempts.get(task);
         if (own != null) {
-            return own.outcome().isDone()
-                    ? schedule.afterAttempt(task, own.outcome().join(), now)
-                    : schedule;
+            return checkAttempt(task, own, schedule, now);
         } else if (stopping) {
             return schedule.afterAttempt(task, new Outcome.Refused(Refusal.DRAINING, "the node is stopping"), now);
         }
@@ -171,6 +169,22 @@ public final class CoordinatedScheduler implements AutoCloseable {
         attempts.put(task, new OwnAttempt(attempt, outcome));
         outcome.thenRun(this::wake);
         return schedule;
+    }
+
+    /** Applies the outcome if the attempt has ended. A shutdown counts neither as a failure of the run nor as a node death. */
+    private CoordinatedSchedule checkAttempt(
+            TaskDefinition task, OwnAttempt own, CoordinatedSchedule schedule, Instant now) {
+        boolean shuttingDown = self().state() == NodeState.DRAINING;
+        if (!own.outcome().isDone()) {
+            // A task that has called System.exit would stop one node after the other.
+            boolean excused = shuttingDown && !dependencies.executor().isExitingJvm(own.attempt());
+            return excused ? schedule.withStoppingOwner() : schedule;
+        }
+        Outcome outcome = own.outcome().join();
+        if (shuttingDown && outcome instanceof Outcome.Failed failed && failed.mayBeCausedByShutdown()) {
+            return schedule.afterInterruption(task, 0, "The shutdown of the node caused " + failed.error(), now);
+        }
+        return schedule.afterAttempt(task, outcome, now);
     }
 
     /** Stops an attempt that this node no longer owns, and ends the attempt of a node that is gone. */
