@@ -23,6 +23,8 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringBootConfiguration;
@@ -34,6 +36,7 @@ import org.springframework.context.annotation.Bean;
  * and the test restarts it, as a platform would. The second node runs in the test's process.
  */
 @Proof
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
 class FullHeapTest {
 
     private static final int ROUNDS = 4;
@@ -41,6 +44,8 @@ class FullHeapTest {
 
     @TempDir
     Path directory;
+
+    private DatabaseServer database;
 
     private final int port = FreePorts.one();
     private final HttpClient http = HttpClient.newHttpClient();
@@ -110,18 +115,20 @@ class FullHeapTest {
         }
     }
 
+    /** Each test has its own server, because the tests run at the same time. */
+    @BeforeEach
+    void startTaskDatabase() throws Exception {
+        database = DatabaseServer.postgreSql();
+    }
+
+    @AfterEach
+    void stopTaskDatabase() throws Exception {
+        database.close();
+    }
+
     @Test
-    @NeedsDatabase(DatabaseKind.POSTGRESQL)
     void withADatabaseTheNodeWorksAgainOrIsDown() throws Exception {
-        try (DatabaseServer database = DatabaseServer.postgreSql()) {
-            fillTheHeapRepeatedly(
-                    "spring.autoconfigure.exclude=",
-                    "spring.datasource.url=" + database.url(),
-                    "spring.datasource.username=" + database.user(),
-                    "ha.jdbc.initialize-schema=always",
-                    "ha.coordination.type=jdbc",
-                    "ha.task-store.type=jdbc");
-        }
+        fillTheHeapRepeatedly("ha.coordination.type=jdbc");
     }
 
     @Test
@@ -188,9 +195,17 @@ class FullHeapTest {
         return process;
     }
 
-    private static List<String> properties(String node, String... store) {
-        List<String> all = new ArrayList<>(
-                List.of(TestNodes.KEY, "ha.node.id=" + node, "management.endpoint.health.probes.enabled=true"));
+    private List<String> properties(String node, String... store) {
+        List<String> all = new ArrayList<>(List.of(
+                TestNodes.KEY,
+                "ha.node.id=" + node,
+                "ha.node.host=127.0.0.1",
+                "management.endpoint.health.probes.enabled=true",
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=" + database.url(),
+                "spring.datasource.username=" + database.user(),
+                "ha.jdbc.initialize-schema=always",
+                "ha.task-store.type=jdbc"));
         all.addAll(List.of(store));
         return all;
     }
