@@ -77,7 +77,8 @@ final class StoreInternals {
             return Optional.of(Operation.CHECK_START);
         }
         return frames.stream()
-                .filter(frame -> frame.getClassName().equals(JdbcTaskStore.class.getName()) || frame.getClassName().endsWith(".ScheduleTable"))
+                .filter(frame -> frame.getClassName().equals(JdbcTaskStore.class.getName())
+                        || frame.getClassName().endsWith(".ScheduleTable"))
                 .reduce((inner, outer) -> outer)
                 .map(frame -> operationOf(frame.getMethodName()));
     }

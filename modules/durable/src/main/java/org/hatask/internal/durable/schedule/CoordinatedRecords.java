@@ -39,8 +39,8 @@ final class CoordinatedRecords {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-/** How long a gone incarnation is remembered. No record names it any more after a few rounds. */
- private static final Duration RETENTION = Duration.ofMinutes(1);
+    /** How long a gone incarnation is remembered. No record names it any more after a few rounds. */
+    private static final Duration RETENTION = Duration.ofMinutes(1);
 
     private final Store store;
     private final ClusterState cluster;
@@ -49,7 +49,7 @@ final class CoordinatedRecords {
     private final Map<String, Long> goneFrom = new HashMap<>();
 
     /** The {@code nanoTime} at which the death of an incarnation was reported. */
- private final Map<String, Long> diedAt = new ConcurrentHashMap<>();
+    private final Map<String, Long> diedAt = new ConcurrentHashMap<>();
 
     /**
      * The copies of one schedule, as they were read.
@@ -78,8 +78,8 @@ final class CoordinatedRecords {
             return List.of();
         }
         long oldest = store.loop().nanoTime() - RETENTION.toNanos();
- List.of(goneFrom, diedAt).forEach(times -> times.values().removeIf(time -> time - oldest < 0));
- List<Copies> found = new ArrayList<>();
+        List.of(goneFrom, diedAt).forEach(times -> times.values().removeIf(time -> time - oldest < 0));
+        List<Copies> found = new ArrayList<>();
         int from = 0;
         for (TaskDefinition task : tasks) {
             found.add(parse(
