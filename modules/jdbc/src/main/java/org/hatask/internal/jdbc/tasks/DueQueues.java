@@ -94,9 +94,7 @@ final class DueQueues {
 
     /** Reads the next level of all names in one statement, until no name has a further level. */
     private static List<Head> skipThroughLevels(SqlSession session, ClaimRequest request) throws SQLException {
-        List<String> paused = session.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString("task"));
         List<Head> last = request.tasks().keySet().stream()
-                .filter(task -> !paused.contains(task))
                 .map(task -> new Head(task, BEFORE_FIRST_LEVEL, 0, false))
                 .toList();
         List<Head> heads = new ArrayList<>();
@@ -110,6 +108,9 @@ final class DueQueues {
             last = session.query(SqlSession.repeat(NEXT_HEAD, " UNION ALL ", last.size()), parameters, Head::read);
             heads.addAll(last);
         }
+        // Read last, so that a task that is submitted after a pause cannot make its queue due for this claim.
+        List<String> paused = session.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString("task"));
+        heads.removeIf(head -> paused.contains(head.task()));
         return heads;
     }
 

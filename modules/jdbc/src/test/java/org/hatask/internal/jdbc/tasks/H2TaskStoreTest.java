@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
@@ -40,6 +45,33 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
         assertThat(pending(newest)).isEmpty();
         assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM ops.job$1_key", Integer.class))
                 .isEqualTo(1);
+    }
+
+    /** Except in PostgreSQL, a claim consists of several statements. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aRunningClaimLeavesTheFirstTaskAfterAPause(int statementAfterThePause) {
+        JdbcTaskStore operator = open(pool, settings());
+        AtomicInteger countdown = new AtomicInteger();
+        DataSource intercepted = new InterceptedDataSource(dataSource(), () -> {
+            if (countdown.decrementAndGet() == 0) {
+                CompletableFuture.runAsync(() -> {
+                            operator.pause("mail");
+                            operator.submit(List.of(task("mail").build(operator)));
+                        })
+                        .join();
+            }
+        });
+        JdbcTaskStore worker = open(intercepted, settings());
+        worker.register("w.1", Duration.ofMinutes(1));
+        worker.submit(List.of(task("bill").build(worker)));
+
+        countdown.set(statementAfterThePause);
+
+        assertThat(worker.claim(request("w.1", ALL, 10)))
+                .extracting(TaskRecord::task)
+                .containsExactly("bill");
+        assertThat(operator.paused()).containsExactly("mail");
     }
 
     @Test
