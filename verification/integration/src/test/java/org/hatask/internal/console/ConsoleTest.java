@@ -22,6 +22,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -85,6 +86,7 @@ class ConsoleTest {
     private static final CountDownLatch AUDITED = new CountDownLatch(1);
 
     private static final AtomicBoolean BOOKS_LOCKED = new AtomicBoolean();
+    private static final AtomicInteger SHOPS = new AtomicInteger();
 
     private static TestNodes nodes;
     private static Browser browser;
@@ -490,7 +492,8 @@ class ConsoleTest {
     }
 
     private static HaTasks startShop(String... properties) {
-        Stream<String> own = Stream.of("ha.cluster=shop");
+        // Each test has its own cluster, because the database keeps the tasks of earlier tests.
+        Stream<String> own = Stream.of("ha.cluster=shop-" + SHOPS.incrementAndGet());
         return nodes.start(
                         Shop.class,
                         "shop",
@@ -867,8 +870,8 @@ class ConsoleTest {
 
     @Test
     void aBatchShowsItsProgressAndIsRetriedAndCancelledWithTheKeyboard() throws Exception {
-        HaTasks durable =
-                nodes.start(Batched.class, "batches", "ha.cluster=batches").getBean(HaTasks.class);
+        HaTasks durable = nodes.start(Batched.class, "batches", "ha.cluster=batches", "ha.durable.concurrency=4")
+                .getBean(HaTasks.class);
         try {
             String empty = durable.batch("books.close", () -> {});
             durable.submit("books.settle");
