@@ -41,7 +41,6 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.http.HttpStatus;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.util.ClassUtils;
-import org.springframework.web.server.ResponseStatusException;
 
 /**
  * Attacks an application through its task table, with Tomcat, Spring Security, Hibernate and JDBC drivers on the class path. The
@@ -54,11 +53,13 @@ class HostileRowsTest {
         private final String apiKey = String.join("-", "api", "key");
     }
 
-    static class Declined extends ResponseStatusException {
+    static class Declined extends RuntimeException {
+        final HttpStatus status;
         private final Object source;
 
         Declined(Object source) {
-            super(HttpStatus.PAYMENT_REQUIRED, "declined");
+            super("declined");
+            this.status = HttpStatus.PAYMENT_REQUIRED;
             this.source = source;
         }
     }
@@ -182,7 +183,7 @@ class HostileRowsTest {
         assertThatThrownBy(() -> tasks.result(id, Void.class).get(30, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOfSatisfying(Declined.class, declined -> {
-                    assertThat(declined.getStatusCode()).isEqualTo(HttpStatus.PAYMENT_REQUIRED);
+                    assertThat(declined.status).isEqualTo(HttpStatus.PAYMENT_REQUIRED);
                     assertThat(declined.source).isNull();
                 });
         assertThat(jdbc.queryForList(
