@@ -15,11 +15,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.coordination.RecordCodec;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.durable.KeyHash;
@@ -37,6 +39,8 @@ final class CoordinatedRecords {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinatedRecords.class);
 
+    private static final String PROBLEM_PREFIX = "schedule ";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** How long a gone incarnation is remembered. No record names it any more after a few rounds. */
@@ -50,6 +54,9 @@ final class CoordinatedRecords {
 
     /** The {@code nanoTime} at which the death of an incarnation was reported. */
     private final Map<String, Long> diedAt = new ConcurrentHashMap<>();
+
+    /** The content that this node was not allowed to replace. The problem ends when any node has replaced it. */
+    private final Map<TaskDefinition, CoordinatedSchedule> unwritable = new HashMap<>();
 
     /**
      * The copies of one schedule, as they were read.
@@ -72,7 +79,10 @@ final class CoordinatedRecords {
                 .map(this::path)
                 .toList();
         StoreResponse response = request(session -> session.read(paths));
-        if (response == null) {
+        if (response != null && response.result() == ResultCode.REFUSED) {
+            tasks.forEach(task -> showRefusal(task, response.detail()));
+        }
+        if (response == null || !response.isDone()) {
             // The list of members may be outdated, so the waiting times start again.
             goneFrom.clear();
             return List.of();
@@ -82,9 +92,16 @@ final class CoordinatedRecords {
         List<Copies> found = new ArrayList<>();
         int from = 0;
         for (TaskDefinition task : tasks) {
-            found.add(parse(
-                    task, response.records().subList(from, from + task.names().size())));
-            from += task.names().size();
+            int to = from + task.names().size();
+            Copies copies = parse(task, response.records().subList(from, to));
+            if (IntStream.range(from, to).anyMatch(response.deniedIndexes()::contains)) {
+                showRefusal(task, "no permission to read");
+            } else if (!copies.schedule().equals(unwritable.get(task))) {
+                unwritable.remove(task);
+                store.problems().clear(PROBLEM_PREFIX + task.name());
+            }
+            found.add(copies);
+            from = to;
         }
         return found;
     }
@@ -115,7 +132,25 @@ final class CoordinatedRecords {
             String path = path(read.task().names().get(i));
             writes.add(record == null ? StoreWrite.create(path, value) : StoreWrite.set(path, value, record.version()));
         }
-        return request(session -> session.write(writes)) != null;
+        StoreResponse response = request(session -> session.write(writes));
+        if (response == null) {
+            return false;
+        } else if (response.result() == ResultCode.REFUSED || response.result() == ResultCode.MISSING) {
+            unwritable.put(read.task(), read.schedule());
+            showRefusal(read.task(), response.detail());
+        } else if (response.isDone()) {
+            unwritable.remove(read.task());
+        }
+        return response.isDone();
+    }
+
+    private void showRefusal(TaskDefinition task, String detail) {
+        String text = "This node cannot run schedule " + task.name()
+                + ", because the coordination store refuses a request for " + path(task.name()) + " (" + detail
+                + "). Check the permissions, and that the parent path exists.";
+        if (store.problems().show(PROBLEM_PREFIX + task.name(), text)) {
+            log.error("{}", text);
+        }
     }
 
     /** Uses a hash, because a task name may have any length and any characters. */
@@ -123,15 +158,14 @@ final class CoordinatedRecords {
         return store.paths().schedules() + "/" + KeyHash.of(name);
     }
 
-    /** Returns null unless the request succeeds in time. */
+    /** Returns null unless the store responds in time. */
     private @Nullable StoreResponse request(Function<StoreSession, CompletableFuture<StoreResponse>> request) {
         StoreSession session = store.session();
         if (session == null || !cluster.view().isJoined()) {
             return null;
         }
         try {
-            StoreResponse response = request.apply(session).get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            return response.isDone() ? response : null;
+            return request.apply(session).get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
