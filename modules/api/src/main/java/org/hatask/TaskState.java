@@ -4,9 +4,7 @@ package org.hatask;
 public enum TaskState {
     /** The task is stored and waits for its due time, or for a suitable node. */
     PENDING,
-    /** A node has claimed the task, but no attempt has started. */
-    LEASED,
-    /** An attempt is recorded. The method is running or is about to be called. */
+    /** A node has claimed the task. The method is running or is about to be called. */
     RUNNING,
     /** An attempt has failed, and the next one starts after a pause. */
     RETRY_WAIT,
@@ -32,11 +30,6 @@ public enum TaskState {
 
     /** Returns whether the task proceeds without an operator, which is the case unless the state is final or {@link #PARKED}. */
     public boolean isOpen() {
-        return this == PENDING || this == LEASED || this == RUNNING || this == RETRY_WAIT;
-    }
-
-    /** Returns whether a node has claimed the task, which is the case in {@link #LEASED} and {@link #RUNNING}. */
-    public boolean isHeld() {
-        return this == LEASED || this == RUNNING;
+        return this == PENDING || this == RUNNING || this == RETRY_WAIT;
     }
 }

@@ -25,7 +25,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** Tests a node that has claimed tasks and cannot record their start in the store. */
+/** Tests a node that gets no response to its claims. */
 @HaClusterTest(
         nodes = 2,
         classes = DurableStartTest.Application.class,
@@ -45,7 +45,7 @@ class DurableStartTest {
 
         @Bean(destroyMethod = "")
         TaskStore haTaskStore(Environment environment) {
-            FlakyStore line = new FlakyStore(STORE).withoutStartOnClaim();
+            FlakyStore line = new FlakyStore(STORE);
             LINES.put(environment.getRequiredProperty("ha.node.id"), line);
             return line.store();
         }
@@ -80,14 +80,15 @@ class DurableStartTest {
         String trade = "t " + trouble;
         FlakyStore line = LINES.get(nodes.workers().get(0).id());
         AtomicInteger tries = new AtomicInteger();
-        line.set(trouble, method -> method.equals("replace") && tries.incrementAndGet() > 0);
+        line.set(trouble, method -> method.equals("claim") && tries.incrementAndGet() > 0);
 
+        await().until(() -> tries.get() > 0);
         String id =
                 nodes.master().bean(HaTasks.class).submit("desk.note", trade).id();
-        await().until(() -> tries.get() >= 3);
+        int triesBefore = tries.get();
+        await().until(() ->
+                tries.get() >= triesBefore + 3 && (trouble == NetworkState.DISCONNECTED || task(id).claimNo() > 0));
 
-        assertThat(task(id).state())
-                .isEqualTo(trouble == NetworkState.DISCONNECTED ? TaskState.LEASED : TaskState.RUNNING);
         assertThat(RUNS).doesNotContainKey(trade);
 
         line.set(NetworkState.CONNECTED);

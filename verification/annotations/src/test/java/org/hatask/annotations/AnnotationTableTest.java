@@ -311,11 +311,8 @@ class AnnotationTableTest {
             transaction(false, () -> node.context().publishEvent(new Event(phase.name(), rolledBack.id)));
             transaction(true, () -> node.context().publishEvent(new Event(phase.name(), committed.id)));
             node.context().publishEvent(new Event(phase.name(), outside.id));
-            eventually(() ->
-                    tasks
-                            .list(null, EnumSet.of(TaskState.PENDING, TaskState.LEASED, TaskState.RUNNING), null, 100)
-                            .stream()
-                            .noneMatch(task -> task.task().contains("listeners")));
+            eventually(() -> tasks.list(null, EnumSet.of(TaskState.PENDING, TaskState.RUNNING), null, 100).stream()
+                    .noneMatch(task -> task.task().contains("listeners")));
             boolean forRollback = phase == TransactionPhase.AFTER_ROLLBACK;
             assertThat(runs(committed)).as("%s, commit", phase).isEqualTo(forRollback ? 0 : 1);
             assertThat(runs(rolledBack))

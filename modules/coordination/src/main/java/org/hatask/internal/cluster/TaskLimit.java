@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name identifies the limit, together with {@code perKey}
  * @param tasks the names of all tasks that share the limit, including former names and tasks that the claiming node cannot execute
- * @param concurrency how many of the tasks may be LEASED or RUNNING at once; 0 for no limit
+ * @param concurrency how many of the tasks may be RUNNING at once; 0 for no limit
  * @param rate how often a task may be claimed; null for no limit
  * @param perKey whether the concurrency and the rate apply to each key separately
  * @param ordered whether the tasks of one key are claimed one at a time, in the order in which their submissions committed

@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,7 +15,6 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.BatchResult;
 import org.hatask.Role;
-import org.hatask.TaskState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.ChangeWriter.WriteResult;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -36,16 +34,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes each {@link ClaimedTask}. The runner stores the start of the attempt unless the claim has already done so, submits the
- * attempt to the executor, and stores the outcome. Each of these phases runs on the thread that completed the previous phase, and ends
+ * Executes each {@link ClaimedTask}. The runner submits the attempt to the executor, and stores the outcome.
+ * Each of these phases runs on the thread that completed the previous phase, and ends
  * with a state transition in {@link ClaimedTasks}. Thread-safe.
  *
  * <p>A <em>step</em> is a function that derives the next record of a task from its current record. The <em>final change</em> is the
  * step that ends the claim. A task is parked until an operator retries it when too many nodes have died while executing it; this number
  * is the <em>poison limit</em>.
- *
- * <p>One {@link ChangeWriter} writes the starts and a second one writes all later changes, so that starts and outcomes do not wait for
- * each other. A task uses the second writer only after the first writer has finished with the task.
  */
 final class AttemptRunner {
 
@@ -68,7 +63,6 @@ final class AttemptRunner {
     private final Consumer<TaskRecord> onWritten;
     private final Consumer<ClaimedTask> onCapacity;
     private final OutcomeRules rules;
-    private final ChangeWriter startWriter;
     private final ChangeWriter changeWriter;
     private final LongAdder supersededOutcomes = new LongAdder();
     private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
@@ -125,7 +119,6 @@ final class AttemptRunner {
         this.onCapacity = onCapacity;
         this.rules = new OutcomeRules(
                 store, codec, registry, () -> dependencies.cluster().view().members());
-        this.startWriter = new ChangeWriter(store, writer, "ha-durable-starts");
         this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
     }
 
@@ -172,42 +165,17 @@ final class AttemptRunner {
 
     private void start(ClaimedTask claimed) {
         TaskDefinition task = claimed.task();
-        TaskRecord current = claimed.record();
-        boolean running = current.state() == TaskState.RUNNING;
         long epoch = epoch(task);
-        // A MASTER task needs the mastership. If the claim has already started the attempt, the epoch must be
-        // unchanged.
-        boolean hasRole = task.role() != Role.MASTER || epoch != 0 && (!running || current.epoch() == epoch);
+        // A MASTER task needs the mastership under which it was claimed.
+        boolean hasRole =
+                task.role() != Role.MASTER || epoch != 0 && claimed.record().epoch() == epoch;
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
         } else if (!hasRole || !admits(task)) {
             finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
-        } else if (running) {
-            execute(claimed, epoch);
         } else {
-            UnaryOperator<TaskRecord> step = record -> startUnlessExpired(record, epoch, task);
-            whenComplete(startWriter.change(claimed, step), (result, error) -> {
-                if (result == WriteResult.WRITTEN && claimed.isHeld()) {
-                    execute(claimed, epoch);
-                } else {
-                    claimedTasks.finish(claimed);
-                    remove(claimed, result, error);
-                }
-                startWaitingTasks();
-            });
+            execute(claimed, epoch);
         }
-    }
-
-    /**
-     * Returns the RUNNING record. Releases the task instead if its time to live expired while the task waited for a slot. The
-     * {@link Housekeeper} then marks the task as FAILED.
-     */
-    private TaskRecord startUnlessExpired(TaskRecord record, long epoch, TaskDefinition task) {
-        Instant now = store.now();
-        Instant latestStart = record.latestStart();
-        return latestStart != null && !now.isBefore(latestStart)
-                ? Transitions.release(record, now)
-                : record.started(now, epoch, task.onNodeLoss());
     }
 
     /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
@@ -451,7 +419,7 @@ final class AttemptRunner {
     }
 
     /**
-     * Records the attempts that are still running as lost, and stops the writers.
+     * Records the attempts that are still running as lost, and stops the writer.
      *
      * @return false if a method that holds a limit is still running; its claim must then last until the lease expires
      */
@@ -478,7 +446,6 @@ final class AttemptRunner {
                 });
             }
         }
-        startWriter.close();
         changeWriter.close(atMost);
         return allEnded;
     }

@@ -295,7 +295,7 @@ final class ChangeWriter implements AutoCloseable {
             if (stored != null && stored.equals(change.next().withVersion(stored.version()))) {
                 change.claimed.setRecord(stored);
                 complete(change, WriteResult.WRITTEN);
-            } else if (stored != null && change.claimed.isSameClaim(stored)) {
+            } else if (stored != null && stored.hasClaimOf(change.claimed.record())) {
                 change.claimed.setRecord(stored); // The next batch applies the step to this record.
             } else {
                 complete(change, WriteResult.TOO_LATE);

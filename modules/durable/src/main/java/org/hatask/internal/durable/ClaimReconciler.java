@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.slf4j.Logger;
@@ -14,17 +13,10 @@ import org.slf4j.LoggerFactory;
  * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no
  * claim is in progress. Stateless.
  *
- * <p>The store lists a task as LEASED if it is claimed but not started, and as RUNNING once its attempt is recorded.
- *
  * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
  */
 record ClaimReconciler(
-        TaskStore store,
-        TaskWriter writer,
-        WorkerLease lease,
-        ClaimedTasks claimedTasks,
-        AttemptRunner runner,
-        TaskPoller poller) {
+        TaskStore store, TaskWriter writer, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner) {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
 
@@ -41,7 +33,9 @@ record ClaimReconciler(
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
             if (claimed.isEmpty()) {
-                store.find(List.of(record.id())).forEach(fullRecord -> recover(worker, fullRecord));
+                store.find(List.of(record.id())).stream()
+                        .filter(stored -> stored.hasClaimOf(record))
+                        .forEach(this::recoverOrphan);
             } else if (record.cancelRequested()) {
                 claimed.forEach(this::cancel);
             }
@@ -89,18 +83,6 @@ record ClaimReconciler(
             }
         }
         return true;
-    }
-
-    /** Handles a task that the store lists for this worker and that this node does not track. */
-    private void recover(String worker, TaskRecord record) {
-        if (!record.isHeldBy(worker)) {
-            return; // The task finished after the list was read.
-        }
-        if (record.state() == TaskState.LEASED) {
-            poller.accept(worker, record);
-        } else {
-            recoverOrphan(record);
-        }
     }
 
     /**

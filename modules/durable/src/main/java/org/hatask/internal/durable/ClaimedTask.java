@@ -132,14 +132,6 @@ final class ClaimedTask {
         return record.isHeldBy(worker);
     }
 
-    /**
-     * Returns whether a newer record still belongs to this claim. The worker id alone is not enough, because the same worker may have lost
-     * the claim and claimed the task again.
-     */
-    boolean isSameClaim(TaskRecord newer) {
-        return newer.isHeldBy(worker) && newer.attempt() == record.attempt() && newer.state() == record.state();
-    }
-
     /** Returns the attempt that was submitted to the executor, or null if there is none. */
     @Nullable
     Attempt attempt() {

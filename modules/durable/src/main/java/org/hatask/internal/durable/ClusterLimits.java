@@ -232,7 +232,7 @@ public final class ClusterLimits {
 
     private static long countClaimed(TaskCounts counts, String task) {
         Map<TaskState, Long> byState = counts.byTask().getOrDefault(task, Map.of());
-        return byState.getOrDefault(TaskState.LEASED, 0L) + byState.getOrDefault(TaskState.RUNNING, 0L);
+        return byState.getOrDefault(TaskState.RUNNING, 0L);
     }
 
     private static boolean disagrees(Node node, TaskLimit merged) {

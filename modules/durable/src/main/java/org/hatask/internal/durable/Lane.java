@@ -57,7 +57,7 @@ public record Lane(Id id, long turn, long dueAt, long limits) {
      * of a key do not sleep for a running task.
      */
     public static boolean isWokenBy(TaskRecord task) {
-        return hasKey(task.flow()) && !task.state().isHeld() && task.state() != TaskState.SUCCEEDED;
+        return hasKey(task.flow()) && task.state() != TaskState.RUNNING && task.state() != TaskState.SUCCEEDED;
     }
 
     /** Converts milliseconds to a turn. Tolerates any stored value. */

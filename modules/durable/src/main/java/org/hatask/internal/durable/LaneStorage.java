@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface LaneStorage<E extends Exception> {
 
-    /** A task that is LEASED or RUNNING. */
+    /** A task that is RUNNING. */
     record Held(String id, String task, String key) {}
 
     /**

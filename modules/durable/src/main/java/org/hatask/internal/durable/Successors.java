@@ -48,7 +48,7 @@ record Successors(TaskStore store, Duration delay) {
     }
 
     private boolean cancel(TaskRecord earlier, TaskRecord successor) {
-        boolean cancelled = !earlier.state().isHeld()
+        boolean cancelled = earlier.state() != TaskState.RUNNING
                 && store.replace(List.of(Transitions.cancel(earlier, store.now())))
                         .get(0);
         if (cancelled) {

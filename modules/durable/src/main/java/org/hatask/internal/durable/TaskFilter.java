@@ -58,9 +58,6 @@ public record TaskFilter(
             Instant since = task.endedAt() != null ? task.endedAt() : task.failedAt();
             return since != null && since.isAfter(time) ? Optional.empty() : Optional.of(task.state());
         }
-        // A claim has no time, so a LEASED task counts as waiting. Otherwise a command for running tasks would also
-        // change the tasks that nodes have claimed since the count.
-        boolean isLeased = task.state() == TaskState.LEASED;
         TaskAttempt last = task.attempts().stream()
                 .filter(attempt -> attempt.number() > task.attemptsBefore()
                         && !attempt.startedAt().isAfter(time))
@@ -72,15 +69,13 @@ public record TaskFilter(
             boolean isRetriedLater = (task.attemptsBefore() > 0 || task.failedAt() != null)
                     && (hasStarted || task.state() != TaskState.RETRY_WAIT)
                     && task.dueAt().isAfter(time);
-            return isRetriedLater
-                    ? Optional.empty()
-                    : Optional.of(hasStarted || isLeased ? TaskState.PENDING : task.state());
+            return isRetriedLater ? Optional.empty() : Optional.of(hasStarted ? TaskState.PENDING : task.state());
         }
         if (last.endedAt() == null || last.endedAt().isAfter(time)) {
             return Optional.of(TaskState.RUNNING);
         }
         return Optional.of(
-                last.number() == task.attempt() && !isLeased
+                last.number() == task.attempt()
                         ? task.state()
                         : last.wasInterruptedOrLost() ? TaskState.PENDING : TaskState.RETRY_WAIT);
     }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.TaskState;
+import org.hatask.NodeLoss;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Rate;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
  * claims tasks for which no slot is free yet, if such tasks have just finished quickly. Each claim has a fixed cost in the store, so short
- * tasks need large claims. Tasks with a limit are never prefetched. One thread claims; any thread may read and set the volatile field.
+ * tasks need large claims. One thread claims; any thread may read and set the volatile field.
  */
 final class TaskPoller {
 
@@ -122,6 +122,14 @@ final class TaskPoller {
         return moreMayBeDue;
     }
 
+    /**
+     * Returns whether a claimed task may wait for a slot. A task with a limit would count against the limit without running. A task with
+     * {@link NodeLoss#FAIL} would fail with this node although its method was never called.
+     */
+    private boolean mayPrefetch(String task, List<TaskLimit> effective) {
+        return !isLimited(task, effective) && registry.find(task).orElseThrow().onNodeLoss() == NodeLoss.RERUN;
+    }
+
     private boolean isLimited(String task, List<TaskLimit> among) {
         return !ClusterLimits.applyingTo(registry.names(task), among).isEmpty();
     }
@@ -137,9 +145,8 @@ final class TaskPoller {
         Map<String, Integer> capacity = new HashMap<>(freeCapacity);
         claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
         if (lastClaimWasFull) {
-            // A prefetched task would count against its limit without running, and would start too late for its rate.
             capacity.replaceAll(
-                    (task, slots) -> isLimited(task, effective) ? slots : slots + claimedTasks.prefetchCount(task));
+                    (task, slots) -> mayPrefetch(task, effective) ? slots + claimedTasks.prefetchCount(task) : slots);
         }
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
@@ -222,7 +229,7 @@ final class TaskPoller {
                 Instant now = store.now();
                 records.stream()
                         .filter(record -> limit.tasks().contains(record.task()))
-                        .map(record -> record.state() == TaskState.RUNNING ? TaskRuns.startedAt(record) : now)
+                        .map(TaskRuns::startedAt)
                         .findFirst()
                         // The store's times are cut to whole milliseconds.
                         .ifPresent(start ->
@@ -246,12 +253,6 @@ final class TaskPoller {
             }
         });
         return claimableByName;
-    }
-
-    /** Tracks a task that the store has assigned to this worker, and starts the task if a slot is free. */
-    void accept(String worker, TaskRecord record) {
-        track(worker, record, limits.effective(), null);
-        runner.startWaitingTasks();
     }
 
     private void track(String worker, TaskRecord record, List<TaskLimit> effective, @Nullable Instant overdueBefore) {

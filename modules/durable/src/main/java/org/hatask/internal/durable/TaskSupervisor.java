@@ -284,12 +284,9 @@ public final class TaskSupervisor implements ClusterListener {
     }
 
     /**
-     * Releases a task that has not started, or records its attempt as lost.
+     * Records the attempt as lost.
      */
     private TaskRecord recover(TaskRecord task, Instant now) {
-        if (task.state() == TaskState.LEASED) {
-            return Transitions.release(task, now);
-        }
         String reason = "Node " + nodeOf(task)
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
         return Transitions.markLost(task, now, reason, DEATHS_TO_PARK);

@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>In this package, <em>worker</em> means any node that executes durable tasks, including the master.
  *
- * <p>The node may die at any point. A {@link TaskSupervisor} then releases the node's LEASED tasks, which are claimed but not started.
- * The method of a RUNNING task may have been called, so the supervisor applies the task's {@code onNodeLoss} setting.
+ * <p>The node may die at any point. The method of a claimed task may have been called, so a {@link TaskSupervisor} then
+ * applies the task's {@code onNodeLoss} setting.
  */
 final class TaskWorker {
 
@@ -132,7 +132,7 @@ final class TaskWorker {
                 this::onCapacityChanged);
         pacer = new ClaimPacer(this::schedule, pollJob::runSoon, nanoTime);
         poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, pacer, settings, nanoTime);
-        reconciler = new ClaimReconciler(store, writer, lease, claimedTasks, runner, poller);
+        reconciler = new ClaimReconciler(store, writer, lease, claimedTasks, runner);
     }
 
     void start() {

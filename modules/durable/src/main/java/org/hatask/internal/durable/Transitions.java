@@ -2,16 +2,12 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskDraft;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -20,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the state machine of a durable task. Each method returns a new record with the version of the given record, so that
- * {@link TaskStore#replace(java.util.List)} accepts the new record only if the task has not changed meanwhile. The two transitions that a store makes
- * itself are {@link TaskRecord#leasedTo} and {@link TaskRecord#started}.
+ * {@link TaskStore#replace(java.util.List)} accepts the new record only if the task has not changed meanwhile. The store itself makes the
+ * transition {@link TaskRecord#claimedBy}.
  *
- * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim makes it LEASED, and the start of an attempt makes it
+ * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim starts an attempt and makes the task
  * RUNNING. SUCCEEDED, FAILED and CANCELLED are final. A PARKED task waits for an operator. The <em>worker</em> is the node that has
  * claimed the task, and a <em>supervisor</em> is the {@link TaskSupervisor} of any node.
  */
@@ -32,12 +28,12 @@ public final class Transitions {
     private Transitions() {}
 
     /**
-     * Releases a task whose method was not called: LEASED or RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
-     * Called by the worker, or by a supervisor if the worker is lost.
+     * Releases a task whose method was not called: RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
+     * Called by the worker.
      */
     public static TaskRecord release(TaskRecord task, Instant dueAgain) {
-        requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, draft -> {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
             draft.discardAttempt();
             // The state matters, because the JDBC store derives from the state whether the time to live applies.
             TaskAttempt last = draft.attempts.isEmpty() ? null : draft.attempts.get(draft.attempts.size() - 1);
@@ -53,7 +49,7 @@ public final class Transitions {
     /** Stores the result of a successful attempt: RUNNING → SUCCEEDED. Called by the worker. */
     public static TaskRecord markSucceeded(TaskRecord task, Instant now, String json) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
             draft.result = json;
             draft.checkpoint = null; // No attempt follows, and the result needs the space.
@@ -71,7 +67,7 @@ public final class Transitions {
         requireState(task, TaskState.RUNNING);
         TaskAttempt.End attemptEnd =
                 failure.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.finishAttempt(now, attemptEnd, failure.message());
             draft.failure = failure;
             draft.failures = task.failures() + 1;
@@ -94,7 +90,7 @@ public final class Transitions {
      */
     public static TaskRecord markInterrupted(TaskRecord task, Instant now, String reason) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.INTERRUPTED, reason);
             continueOrFail(task, draft, now, reason);
         });
@@ -111,7 +107,7 @@ public final class Transitions {
         requireState(task, TaskState.RUNNING);
         boolean countsAsDeath =
                 !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
             draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);
             if (countsAsDeath && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
@@ -126,7 +122,7 @@ public final class Transitions {
         });
     }
 
-    private static void continueOrFail(TaskRecord task, MutableRecord draft, Instant now, String reason) {
+    private static void continueOrFail(TaskRecord task, TaskDraft draft, Instant now, String reason) {
         if (task.cancelRequested()) {
             draft.endClaim(TaskState.CANCELLED, now);
         } else if (TaskRuns.rerunsOnNodeLoss(task)) {
@@ -153,8 +149,8 @@ public final class Transitions {
         if (attempt == null || task.state().isFinal()) {
             return task;
         }
-        return edit(task, draft -> {
-            draft.attempts.set(task.attempts().indexOf(attempt), annotated(attempt, true, attempt.traceId()));
+        return task.edit(draft -> {
+            draft.attempts.set(task.attempts().indexOf(attempt), attempt.asExcused());
             draft.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
             if (task.state() == TaskState.PARKED
                     && task.failure() != null
@@ -175,7 +171,7 @@ public final class Transitions {
     /** Records that the attempt stopped after a cancellation request: RUNNING → CANCELLED. Called by the worker. */
     public static TaskRecord markCancelled(TaskRecord task, Instant now) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.CANCELLED, null);
             draft.endClaim(TaskState.CANCELLED, now);
         });
@@ -189,7 +185,7 @@ public final class Transitions {
         if (task.state().isFinal() && (task.state() != TaskState.FAILED || task.failedAt() == null)) {
             throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
         }
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             if (task.state() == TaskState.RUNNING) {
                 draft.cancelRequested = true;
             } else {
@@ -201,7 +197,7 @@ public final class Transitions {
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@link Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             String last = task.failure() == null
                     ? ""
                     : ", last error: " + task.failure().message();
@@ -213,12 +209,12 @@ public final class Transitions {
     }
 
     /**
-     * Parks a task that no node can execute, for example because its arguments are unreadable: LEASED or RUNNING → PARKED. Called by the
+     * Parks a task that no node can execute, for example because its arguments are unreadable: RUNNING → PARKED. Called by the
      * worker.
      */
     public static TaskRecord park(TaskRecord task, Instant now, String reason) {
-        requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, draft -> {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
             draft.discardAttempt();
             draft.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, reason, null);
             draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
@@ -228,7 +224,7 @@ public final class Transitions {
     /** Restarts a task with a new set of attempts: FAILED or PARKED → PENDING. Called for an operator. */
     public static TaskRecord retry(TaskRecord task, Instant now) {
         requireState(task, TaskState.FAILED, TaskState.PARKED);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.state = TaskState.PENDING;
             draft.dueAt = now;
             draft.expiresAt = null;
@@ -253,19 +249,27 @@ public final class Transitions {
                 isWaiting(owner) || owner.attempt() == 0 ? owner.flow().predecessor() : null;
         TaskFlow flow = task.flow();
         TaskRecord next = task.withFlow(new TaskFlow(
-                flow.key(), flow.priority(), flow.ordered(), owner.state().isHeld() ? owner.id() : inherited));
+                flow.key(),
+                flow.priority(),
+                flow.ordered(),
+                owner.state() == TaskState.RUNNING ? owner.id() : inherited));
         if (!isWaiting(owner)) {
             return next;
         }
-        MutableRecord draft = new MutableRecord(next);
-        draft.version = owner.version();
-        // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still runs.
-        draft.attempts.addAll(owner.attempts());
-        draft.attemptsBefore = owner.attempt();
-        draft.failedAt = owner.failedAt();
-        // After an attempt, the JDBC store applies the time to live only in RETRY_WAIT.
-        draft.state = owner.attempt() == 0 ? TaskState.PENDING : TaskState.RETRY_WAIT;
-        return draft.toRecord(owner, next);
+        return next.edit(draft -> {
+            draft.id = owner.id();
+            draft.submittedAt = owner.submittedAt();
+            draft.submittedBy = owner.submittedBy();
+            draft.claimNo = owner.claimNo();
+            draft.version = owner.version();
+            // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still
+            // runs.
+            draft.attempts.addAll(owner.attempts());
+            draft.attemptsBefore = owner.attempt();
+            draft.failedAt = owner.failedAt();
+            // After an attempt, the JDBC store applies the time to live only in RETRY_WAIT.
+            draft.state = owner.attempt() == 0 ? TaskState.PENDING : TaskState.RETRY_WAIT;
+        });
     }
 
     /** Returns whether the task is PENDING or in RETRY_WAIT. */
@@ -274,11 +278,11 @@ public final class Transitions {
     }
 
     /**
-     * Skips a claimed task without calling its method: LEASED or RUNNING → CANCELLED. Called by the worker.
+     * Skips a claimed task without calling its method: RUNNING → CANCELLED. Called by the worker.
      */
     public static TaskRecord skipRun(TaskRecord task, Instant now) {
-        requireState(task, TaskState.LEASED, TaskState.RUNNING);
-        return edit(task, draft -> {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
             draft.discardAttempt();
             draft.endClaim(TaskState.CANCELLED, now);
         });
@@ -287,14 +291,14 @@ public final class Transitions {
     /** Changes the time at which a waiting task is due. */
     public static TaskRecord withDueTime(TaskRecord task, Instant time) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return edit(task, draft -> draft.dueAt = time);
+        return task.edit(draft -> draft.dueAt = time);
     }
 
     /** Stores the progress and the checkpoint of the running attempt. Called by the worker. */
     public static TaskRecord withProgress(
             TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> {
+        return task.edit(draft -> {
             draft.progress = newProgress != null && newProgress.length() > TaskRecord.MAX_PROGRESS
                     ? newProgress.substring(0, TaskRecord.MAX_PROGRESS)
                     : newProgress;
@@ -305,7 +309,7 @@ public final class Transitions {
     /** Records the trace of the running attempt. Called by the worker. */
     static TaskRecord withTraceId(TaskRecord task, String traceId) {
         requireState(task, TaskState.RUNNING);
-        return edit(task, draft -> draft.editLastAttempt(last -> annotated(last, last.excused(), traceId)));
+        return task.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(traceId)));
     }
 
     /** Resolves the failure on an operator's command. The state and the error stay. */
@@ -313,21 +317,7 @@ public final class Transitions {
         if (task.failedAt() == null) {
             throw new IllegalTransitionException("Task " + task + " has no unresolved failure");
         }
-        return edit(task, draft -> draft.failedAt = null);
-    }
-
-    private static TaskAttempt annotated(TaskAttempt attempt, boolean excused, @Nullable String traceId) {
-        return new TaskAttempt(
-                attempt.number(),
-                attempt.nodeId(),
-                attempt.epoch(),
-                attempt.startedAt(),
-                attempt.endedAt(),
-                attempt.end(),
-                attempt.error(),
-                attempt.onNodeLoss(),
-                excused,
-                traceId);
+        return task.edit(draft -> draft.failedAt = null);
     }
 
     private static void requireState(TaskRecord task, TaskState first, TaskState... others) {
@@ -335,123 +325,6 @@ public final class Transitions {
         if (!allowed.contains(task.state())) {
             throw new IllegalTransitionException(
                     "Task " + task + " cannot make this transition; its state must be one of " + allowed);
-        }
-    }
-
-    private static TaskRecord edit(TaskRecord task, Consumer<MutableRecord> edit) {
-        MutableRecord draft = new MutableRecord(task);
-        edit.accept(draft);
-        return draft.toRecord(task);
-    }
-
-    /** A mutable copy of the changeable fields of a record. Exists only during one transition. */
-    private static final class MutableRecord {
-
-        private long version;
-        private TaskState state;
-        private Instant dueAt;
-        private @Nullable Instant expiresAt;
-        private int attemptsBefore;
-        private int failures;
-        private int nodeDeaths;
-        private @Nullable Lease lease;
-        private boolean cancelRequested;
-        private final List<TaskAttempt> attempts;
-        private @Nullable String progress;
-        private @Nullable String checkpoint;
-        private @Nullable String result;
-        private @Nullable TaskFailure failure;
-        private @Nullable Instant endedAt;
-        private @Nullable Instant failedAt;
-
-        MutableRecord(TaskRecord before) {
-            version = before.version();
-            state = before.state();
-            dueAt = before.dueAt();
-            expiresAt = before.expiresAt();
-            attemptsBefore = before.attemptsBefore();
-            failures = before.failures();
-            nodeDeaths = before.nodeDeaths();
-            lease = before.lease();
-            cancelRequested = before.cancelRequested();
-            attempts = new ArrayList<>(before.attempts());
-            progress = before.progress();
-            checkpoint = before.checkpoint();
-            result = before.result();
-            failure = before.failure();
-            endedAt = before.endedAt();
-            failedAt = before.failedAt();
-        }
-
-        void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
-            editLastAttempt(last -> last.ended(now, attemptEnd, error));
-        }
-
-        void editLastAttempt(UnaryOperator<TaskAttempt> change) {
-            int last = attempts.size() - 1;
-            attempts.set(last, change.apply(attempts.get(last)));
-        }
-
-        /** Removes the current attempt, if there is one, because the task's method was never called. */
-        void discardAttempt() {
-            if (state == TaskState.RUNNING) {
-                attempts.remove(attempts.size() - 1);
-            }
-        }
-
-        /** Removes the lease and enters the next state. */
-        void endClaim(TaskState next, Instant at) {
-            lease = null;
-            if (next == TaskState.FAILED || next == TaskState.PARKED) {
-                failedAt = at;
-            } else if (next.isFinal()) {
-                failedAt = null;
-            }
-            state = next;
-            if (next.isFinal()) {
-                endedAt = at;
-                if (next != TaskState.FAILED) {
-                    failure = null;
-                }
-            } else if (next != TaskState.PARKED) {
-                dueAt = at;
-            }
-        }
-
-        TaskRecord toRecord(TaskRecord before) {
-            return toRecord(before, before);
-        }
-
-        /** Takes the identity from {@code before}, and the arguments, the flow and the failure handler from {@code call}. */
-        TaskRecord toRecord(TaskRecord before, TaskRecord call) {
-            return new TaskRecord(
-                    before.id(),
-                    version,
-                    before.task(),
-                    call.signature(),
-                    call.arguments(),
-                    state,
-                    before.submittedAt(),
-                    before.submittedBy(),
-                    before.key(),
-                    dueAt,
-                    expiresAt,
-                    call.maxAttempts(),
-                    attemptsBefore,
-                    failures,
-                    nodeDeaths,
-                    lease,
-                    cancelRequested,
-                    attempts,
-                    progress,
-                    checkpoint,
-                    result,
-                    failure,
-                    endedAt,
-                    failedAt,
-                    before.schedule(),
-                    call.flow(),
-                    call.onFailure());
         }
     }
 }

@@ -4,7 +4,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.Predicate;
-import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.spi.StoreUnavailableException;
@@ -23,23 +22,13 @@ public final class FlakyStore {
     }
 
     private final TaskStore target;
-    private volatile boolean startsOnClaim = true;
+
     private volatile @Nullable String lockedId;
     private volatile NetworkState networkState = NetworkState.CONNECTED;
     private volatile Predicate<String> affectedMethods = method -> true;
 
     public FlakyStore(TaskStore target) {
         this.target = target;
-    }
-
-    /** Makes every claim return LEASED tasks, so that the worker must store the start separately. */
-    public FlakyStore withoutStartOnClaim() {
-        startsOnClaim = false;
-        return this;
-    }
-
-    private static ClaimRequest asPrefetch(ClaimRequest request) {
-        return new ClaimRequest(request.holder(), request.tasks(), request.leaveToOthers(), request.atMost(), true);
     }
 
     public void set(NetworkState newState) {
@@ -82,9 +71,6 @@ public final class FlakyStore {
                     }
                     if (state == NetworkState.DISCONNECTED && !local) {
                         throw new StoreUnavailableException("cut off", null);
-                    }
-                    if (method.getName().equals("claim") && !startsOnClaim) {
-                        arguments[0] = asPrefetch((ClaimRequest) arguments[0]);
                     }
                     Object result;
                     try {

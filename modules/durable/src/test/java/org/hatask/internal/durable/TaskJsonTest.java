@@ -30,13 +30,11 @@ class TaskJsonTest {
                                             Duration.ZERO,
                                             Duration.ofHours(1),
                                             3)
-                                    .leasedTo(new Lease("w.1", "n1"))
-                                    .started(NOW, 7, NodeLoss.RERUN),
+                                    .claimedBy(new Lease("w.1", "n1"), NOW, 7, NodeLoss.RERUN),
                             NOW,
                             FAILURE,
                             Duration.ZERO)
-                    .leasedTo(new Lease("w.2", "n2"))
-                    .started(NOW, 8, NodeLoss.RERUN),
+                    .claimedBy(new Lease("w.2", "n2"), NOW, 8, NodeLoss.RERUN),
             "half",
             "{\"page\":1}");
 

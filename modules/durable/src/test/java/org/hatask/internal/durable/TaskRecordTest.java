@@ -36,23 +36,24 @@ class TaskRecordTest {
     }
 
     private static TaskRecord running(int maxAttempts) {
-        return pending(maxAttempts).leasedTo(LEASE).started(NOW, 0, NodeLoss.RERUN);
+        return pending(maxAttempts).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN);
     }
 
     private static TaskRecord restarted(TaskRecord task) {
-        return task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
+        return task.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
     }
 
     private static Map<TaskState, TaskRecord> oneOfEach() {
         Map<TaskState, TaskRecord> records = new EnumMap<>(TaskState.class);
         records.put(TaskState.PENDING, pending(2));
-        records.put(TaskState.LEASED, pending(2).leasedTo(LEASE));
         records.put(TaskState.RUNNING, running(2));
         records.put(TaskState.RETRY_WAIT, Transitions.markFailed(running(2), NOW, THREW, Duration.ofSeconds(1)));
         records.put(TaskState.SUCCEEDED, Transitions.markSucceeded(running(2), NOW, "1"));
         records.put(TaskState.FAILED, Transitions.markFailed(running(1), NOW, THREW, Duration.ofSeconds(1)));
         records.put(TaskState.CANCELLED, Transitions.cancel(pending(2), NOW));
-        records.put(TaskState.PARKED, Transitions.park(pending(2).leasedTo(LEASE), NOW, "unreadable"));
+        records.put(
+                TaskState.PARKED,
+                Transitions.park(pending(2).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN), NOW, "unreadable"));
         return records;
     }
 
@@ -66,8 +67,7 @@ class TaskRecordTest {
     @TestFactory
     Stream<DynamicTest> everyOtherStepIsRefused() {
         Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
-        steps.put("leasedTo", task -> task.leasedTo(LEASE));
-        steps.put("started", task -> task.started(NOW, 0, NodeLoss.RERUN));
+        steps.put("claimedBy", task -> task.claimedBy(LEASE, NOW, 0, NodeLoss.RERUN));
         steps.put("release", task -> Transitions.release(task, NOW));
         steps.put("succeeded", task -> Transitions.markSucceeded(task, NOW, "1"));
         steps.put("failed", task -> Transitions.markFailed(task, NOW, THREW, null));
@@ -82,10 +82,9 @@ class TaskRecordTest {
         steps.put("reported", task -> Transitions.withProgress(task, "half", null));
         Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
                 Map.entry(
-                        "leasedTo",
-                        Map.of(TaskState.PENDING, TaskState.LEASED, TaskState.RETRY_WAIT, TaskState.LEASED)),
-                Map.entry("started", Map.of(TaskState.LEASED, TaskState.RUNNING)),
-                Map.entry("release", Map.of(TaskState.LEASED, TaskState.PENDING, TaskState.RUNNING, TaskState.PENDING)),
+                        "claimedBy",
+                        Map.of(TaskState.PENDING, TaskState.RUNNING, TaskState.RETRY_WAIT, TaskState.RUNNING)),
+                Map.entry("release", Map.of(TaskState.RUNNING, TaskState.PENDING)),
                 Map.entry("succeeded", Map.of(TaskState.RUNNING, TaskState.SUCCEEDED)),
                 Map.entry("failed", Map.of(TaskState.RUNNING, TaskState.FAILED)),
                 Map.entry("failed for now", Map.of(TaskState.RUNNING, TaskState.RETRY_WAIT)),
@@ -97,8 +96,6 @@ class TaskRecordTest {
                         Map.of(
                                 TaskState.PENDING,
                                 TaskState.CANCELLED,
-                                TaskState.LEASED,
-                                TaskState.CANCELLED,
                                 TaskState.RUNNING,
                                 TaskState.RUNNING,
                                 TaskState.RETRY_WAIT,
@@ -109,7 +106,7 @@ class TaskRecordTest {
                                 TaskState.CANCELLED)),
                 Map.entry(
                         "expired", Map.of(TaskState.PENDING, TaskState.FAILED, TaskState.RETRY_WAIT, TaskState.FAILED)),
-                Map.entry("parked", Map.of(TaskState.LEASED, TaskState.PARKED, TaskState.RUNNING, TaskState.PARKED)),
+                Map.entry("parked", Map.of(TaskState.RUNNING, TaskState.PARKED)),
                 Map.entry("retried", Map.of(TaskState.FAILED, TaskState.PENDING, TaskState.PARKED, TaskState.PENDING)),
                 Map.entry("reported", Map.of(TaskState.RUNNING, TaskState.RUNNING)));
         return steps.keySet().stream().flatMap(step -> EnumSet.allOf(TaskState.class).stream()
@@ -136,7 +133,7 @@ class TaskRecordTest {
 
     @Test
     void aStepKeepsVersionAndIdentity() {
-        TaskRecord task = pending(1).withVersion(7).leasedTo(LEASE);
+        TaskRecord task = pending(1).withVersion(7).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN);
         assertThat(task.version()).isEqualTo(7);
         assertThat(task.id()).isEqualTo("id");
         assertThat(task.withVersion(8).version()).isEqualTo(8);
@@ -145,7 +142,7 @@ class TaskRecordTest {
     @Test
     void onlyHeldTasksHaveAHolderAndOnlyFinalOnesAnEnd() {
         oneOfEach().forEach((state, task) -> {
-            assertThat(task.lease() != null).as(state + " is held").isEqualTo(state.isHeld());
+            assertThat(task.lease() != null).as(state + " is held").isEqualTo(state == TaskState.RUNNING);
             assertThat(task.endedAt() != null).as(state + " has ended").isEqualTo(state.isFinal());
         });
     }
@@ -165,7 +162,7 @@ class TaskRecordTest {
         assertThat(waiting.dueAt()).isEqualTo(LATER.plusSeconds(5));
         assertThat(waiting.isDue(LATER.plusMillis(4999))).isFalse();
         assertThat(waiting.isDue(LATER.plusSeconds(5))).isTrue();
-        TaskRecord second = waiting.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
+        TaskRecord second = waiting.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
         assertThat(Transitions.markFailed(second, LATER, THREW, Duration.ZERO).state())
                 .isEqualTo(TaskState.FAILED);
@@ -175,13 +172,12 @@ class TaskRecordTest {
     void aReleasedTaskHasUsedNoAttempt() {
         TaskRecord back = Transitions.release(running(1), LATER);
         assertThat(back.attempts()).isEmpty();
-        assertThat(back.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN).attempt())
-                .isEqualTo(1);
+        assertThat(back.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN).attempt()).isEqualTo(1);
     }
 
     @Test
     void withFailALostOrInterruptedAttemptIsAFailureOfUnknownOutcomeEvenWithRetry() {
-        TaskRecord running = pending(5).leasedTo(LEASE).started(NOW, 0, NodeLoss.FAIL);
+        TaskRecord running = pending(5).claimedBy(LEASE, NOW, 0, NodeLoss.FAIL);
         assertThat(Transitions.markInterrupted(running, LATER, "stopped").state())
                 .isEqualTo(TaskState.FAILED);
         assertThat(Transitions.markFailed(running, LATER, THREW, Duration.ZERO).state())
@@ -197,8 +193,8 @@ class TaskRecordTest {
         TaskRecord lost = Transitions.markLost(running(1), LATER, "node n1 has left", 2);
         assertThat(lost.state()).isEqualTo(TaskState.PENDING);
         assertThat(lost.isDue(LATER)).isTrue();
-        TaskRecord parked = Transitions.markLost(
-                lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
+        TaskRecord parked =
+                Transitions.markLost(lost.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
         assertThat(parked.state()).isEqualTo(TaskState.PARKED);
         assertThat(parked.failure().kind()).isEqualTo(TaskFailure.Kind.POISON);
     }
@@ -208,7 +204,7 @@ class TaskRecordTest {
         TaskRecord lost = Transitions.markLost(
                 Transitions.excuseAttempt(running(5), 1), LATER, "node n1 was killed while it drained", 2);
         assertThat(lost.nodeDeaths()).isZero();
-        assertThat(Transitions.markLost(lost.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
+        assertThat(Transitions.markLost(lost.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
                         .state())
                 .isEqualTo(TaskState.PENDING);
     }
@@ -231,7 +227,7 @@ class TaskRecordTest {
         TaskRecord again = Transitions.retry(failed, LATER);
         assertThat(again.isDue(LATER)).isTrue();
         assertThat(again.failure()).isNull();
-        TaskRecord second = again.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
+        TaskRecord second = again.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
         assertThat(second.attempt()).isEqualTo(2);
         assertThat(Transitions.markSucceeded(second, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(second.failures()).isZero();
@@ -251,8 +247,7 @@ class TaskRecordTest {
     void onlyTheFirstAndTheNewestAttemptsAreKept() {
         TaskRecord task = pending(1000);
         for (int i = 1; i <= 100; i++) {
-            task = Transitions.markFailed(
-                    task.leasedTo(LEASE).started(NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
+            task = Transitions.markFailed(task.claimedBy(LEASE, NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
             assertThat(task.attempt()).isEqualTo(i);
         }
         assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
@@ -265,7 +260,7 @@ class TaskRecordTest {
     void aCheckpointIsHandedToTheNextAttempt() {
         TaskRecord task = Transitions.markFailed(
                 Transitions.withProgress(running(2), "half", "{\"page\":7}"), NOW, THREW, Duration.ZERO);
-        TaskRecord next = task.leasedTo(LEASE).started(LATER, 0, NodeLoss.RERUN);
+        TaskRecord next = task.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
         assertThat(next.checkpoint()).isEqualTo("{\"page\":7}");
     }
 
@@ -275,8 +270,7 @@ class TaskRecordTest {
         TaskRecord task = TaskRecord.submitted(
                 "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
         assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
-        TaskRecord ended =
-                Transitions.markSucceeded(task.leasedTo(LEASE).started(precise, 0, NodeLoss.RERUN), precise, "1");
+        TaskRecord ended = Transitions.markSucceeded(task.claimedBy(LEASE, precise, 0, NodeLoss.RERUN), precise, "1");
         assertThat(ended.endedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
         assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);

@@ -16,6 +16,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
     ended_at         BIGINT,
@@ -38,7 +39,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     arguments_key    VARCHAR,
     update_key       VARCHAR,
     worker           VARCHAR,
-    node_id          VARCHAR,
+    -- The claim writes this attempt. It moves to the column attempts when it ends.
+    running_attempt  VARCHAR,
     lane             VARCHAR,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END),
@@ -50,7 +52,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'RUNNING' THEN 'HELD'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END)
 );
@@ -83,6 +85,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
     ended_at         BIGINT  NOT NULL,

@@ -18,6 +18,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER      NOT NULL,
     failures         INTEGER      NOT NULL DEFAULT 0,
     node_deaths      INTEGER      NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
     ended_at         BIGINT,
@@ -40,7 +41,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
-    node_id          VARCHAR(255),
+    -- The claim writes this attempt. It moves to the column attempts when it ends.
+    running_attempt  TEXT,
     lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
@@ -52,7 +54,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
-        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'RUNNING' THEN 'HELD'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_ready (cluster, task, signature_hash, ready_level, ready_at),
@@ -83,6 +85,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER      NOT NULL,
     failures         INTEGER      NOT NULL DEFAULT 0,
     node_deaths      INTEGER      NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
     ended_at         BIGINT       NOT NULL,

@@ -18,6 +18,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER          NOT NULL,
     failures         INTEGER          NOT NULL DEFAULT 0,
     node_deaths      INTEGER          NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
     ended_at         BIGINT,
@@ -40,7 +41,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     arguments_key    TEXT,
     update_key       TEXT,
     worker           TEXT COLLATE "C",
-    node_id          TEXT,
+    -- The claim writes this attempt. It moves to the column attempts when it ends.
+    running_attempt  TEXT,
     lane             TEXT COLLATE "C",
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
@@ -52,7 +54,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN state IN ('LEASED', 'RUNNING') THEN 'HELD'
+        WHEN state = 'RUNNING' THEN 'HELD'
         WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
@@ -87,6 +89,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER          NOT NULL,
     failures         INTEGER          NOT NULL DEFAULT 0,
     node_deaths      INTEGER          NOT NULL,
+    claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
     ended_at         BIGINT           NOT NULL,

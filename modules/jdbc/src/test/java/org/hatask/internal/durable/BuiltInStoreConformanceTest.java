@@ -46,8 +46,8 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 .maxAttempts(3)
                 .build(storeUnderTest()));
         register("w.1");
-        TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
-        TaskRecord running = change(leased.started(storeUnderTest().now(), 42, NodeLoss.RERUN));
+        TaskRecord running =
+                change(kept.claimedBy(new Lease("w.1", "n1"), storeUnderTest().now(), 42, NodeLoss.RERUN));
         TaskRecord reported = change(Transitions.withProgress(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
         TaskRecord failed = change(Transitions.markFailed(
                 Transitions.withTraceId(reported, "4bf92f35"),
@@ -55,8 +55,8 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
                 Duration.ofMillis(1)));
         assertThat(failed.state()).isEqualTo(TaskState.RETRY_WAIT);
-        TaskRecord again = change(change(failed.leasedTo(new Lease("w.1", "n1")))
-                .started(storeUnderTest().now(), 43, NodeLoss.RERUN));
+        TaskRecord again =
+                change(failed.claimedBy(new Lease("w.1", "n1"), storeUnderTest().now(), 43, NodeLoss.RERUN));
         TaskRecord asked = change(Transitions.cancel(again, storeUnderTest().now()));
         assertThat(asked.cancelRequested()).isTrue();
         TaskRecord done =

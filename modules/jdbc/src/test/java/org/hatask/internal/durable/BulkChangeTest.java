@@ -60,13 +60,14 @@ class BulkChangeTest {
 
     private TaskRecord leasedMeanwhile(TaskRecord task) {
         if (task.state() == TaskState.PENDING) {
-            assertThat(store.replace(List.of(task.leasedTo(LEASE)))).containsExactly(true);
+            assertThat(store.replace(List.of(task.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN))))
+                    .containsExactly(true);
         }
         return cancelled(task);
     }
 
     private static TaskRecord failed(TaskRecord task, Instant at, @Nullable Duration retryDelay) {
-        return Transitions.markFailed(task.leasedTo(LEASE).started(at, 0, NodeLoss.RERUN), at, THREW, retryDelay);
+        return Transitions.markFailed(task.claimedBy(LEASE, at, 0, NodeLoss.RERUN), at, THREW, retryDelay);
     }
 
     @Test
@@ -135,22 +136,23 @@ class BulkChangeTest {
     void aCommandForRunningTasksSkipsTheTasksThatWereClaimedAfterTheCount() {
         TaskRecord task = submit("mail", 1).get(0);
         Instant before = counted.minusSeconds(5);
-        TaskRecord leased = task.leasedTo(LEASE);
-        TaskRecord leasedAgain = failed(task, before, Duration.ZERO).leasedTo(LEASE);
+        Instant after = counted.plusSeconds(5);
+        TaskRecord claimed = task.claimedBy(LEASE, after, 0, NodeLoss.RERUN);
+        TaskRecord claimedAgain = failed(task, before, Duration.ZERO).claimedBy(LEASE, after, 0, NodeLoss.RERUN);
 
-        assertThat(filter(TaskState.LEASED, TaskState.RUNNING))
-                .accepts(leased.started(before, 0, NodeLoss.RERUN))
-                .rejects(leased, leasedAgain, leased.started(counted.plusSeconds(5), 0, NodeLoss.RERUN));
-        assertThat(filter(TaskState.PENDING, TaskState.RETRY_WAIT, TaskState.LEASED))
-                .accepts(leased, leasedAgain);
+        assertThat(filter(TaskState.RUNNING))
+                .accepts(task.claimedBy(LEASE, before, 0, NodeLoss.RERUN))
+                .rejects(claimed, claimedAgain);
+        assertThat(filter(TaskState.PENDING, TaskState.RETRY_WAIT, TaskState.RUNNING))
+                .accepts(claimed, claimedAgain);
     }
 
     @Test
     void aConcurrentlyChangedTaskIsChangedIfItStillMatches() {
         submit("mail", 3);
-        assertThat(step(filter(TaskState.PENDING, TaskState.LEASED), null, this::leasedMeanwhile))
+        assertThat(step(filter(TaskState.PENDING, TaskState.RUNNING), null, this::leasedMeanwhile))
                 .isEqualTo(new BulkChange.Result(3, 0, null));
-        assertThat(store.counts().byState().get(TaskState.CANCELLED)).isEqualTo(3);
+        assertThat(store.heldBy(LEASE.worker())).hasSize(3).allMatch(TaskRecord::cancelRequested);
     }
 
     @Test
@@ -158,6 +160,6 @@ class BulkChangeTest {
         submit("mail", 3);
         assertThat(step(filter(TaskState.PENDING), null, this::leasedMeanwhile))
                 .isEqualTo(new BulkChange.Result(0, 0, null));
-        assertThat(store.counts().byState().get(TaskState.LEASED)).isEqualTo(3);
+        assertThat(store.counts().byState().get(TaskState.RUNNING)).isEqualTo(3);
     }
 }

@@ -56,7 +56,7 @@ class ChangeWriterTest {
         store.submit(List.of(
                 TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 2)));
         TaskRecord pending = kept(id);
-        TaskRecord leased = pending.leasedTo(LEASE);
+        TaskRecord leased = pending.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN);
         assertThat(store.replace(List.of(leased))).containsExactly(true);
         return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0, 0, List.of());
     }
@@ -66,7 +66,7 @@ class ChangeWriterTest {
     }
 
     private CompletableFuture<WriteResult> start(ClaimedTask claimed) {
-        return writer.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN));
+        return writer.change(claimed, record -> Transitions.withProgress(record, "started", null));
     }
 
     private CompletableFuture<WriteResult> succeed(ClaimedTask claimed) {
@@ -150,7 +150,7 @@ class ChangeWriterTest {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
         store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
-        store.replace(List.of(kept("a").leasedTo(new Lease("other.1", "n2"))));
+        store.replace(List.of(kept("a").claimedBy(new Lease("other.1", "n2"), store.now(), 0, NodeLoss.RERUN)));
         TaskRecord others = kept("a");
 
         assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
@@ -158,26 +158,14 @@ class ChangeWriterTest {
     }
 
     @Test
-    void changeOfATaskThatTheSameWorkerHoldsInALaterAttemptComesTooLate() throws Exception {
-        ClaimedTask claimed = claimed("a");
-        get(start(claimed));
-        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
-        store.replace(List.of(kept("a").leasedTo(LEASE)));
-        store.replace(List.of(kept("a").started(store.now(), 0, NodeLoss.RERUN)));
-
-        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
-        assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);
-    }
-
-    @Test
     void changeOfATaskThatTheSameWorkerHasClaimedAgainComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
         store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
-        store.replace(List.of(kept("a").leasedTo(LEASE)));
+        store.replace(List.of(kept("a").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)));
 
         assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
-        assertThat(kept("a").state()).isEqualTo(TaskState.LEASED);
+        assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);
     }
 
     @Test
@@ -210,7 +198,7 @@ class ChangeWriterTest {
             });
             writing.join();
             for (int i = 0; i < 50; i++) {
-                batching.change(claimed("t" + i), record -> record.started(store.now(), 0, NodeLoss.RERUN));
+                batching.change(claimed("t" + i), record -> Transitions.withProgress(record, "started", null));
             }
             proceed.complete(null);
 
@@ -296,7 +284,7 @@ class ChangeWriterTest {
         ClaimedTask claimed = claimed("a");
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, EngineInternals.writer(gone), "interrupted")) {
-            assertThat(get(interrupted.change(claimed, record -> record.started(store.now(), 0, NodeLoss.RERUN))))
+            assertThat(get(interrupted.change(claimed, record -> Transitions.withProgress(record, "started", null))))
                     .isEqualTo(WriteResult.TOO_LATE);
         }
     }

@@ -28,8 +28,7 @@ class ClaimReconcilerTest {
         TaskStore store = stores.open();
         TaskRecord running = TaskRecord.submitted(
                         "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
-                .leasedTo(new Lease("w.1", "n1"))
-                .started(store.now(), 0, NodeLoss.RERUN);
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
         store.submit(List.of(running));
         WorkerLease lease = mock();
         when(lease.worker()).thenReturn("w.1");
@@ -39,7 +38,7 @@ class ClaimReconcilerTest {
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
 
-        new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock(), mock()).reconcile();
+        new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock()).reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }

@@ -100,8 +100,7 @@ class FailureHandlersTest {
     }
 
     private TaskRecord start(TaskRecord task) {
-        return change(withoutTasks, task, waiting -> waiting.leasedTo(new Lease("w.1", "n2"))
-                .started(NOW, 0, NodeLoss.RERUN));
+        return change(withoutTasks, task, waiting -> waiting.claimedBy(new Lease("w.1", "n2"), NOW, 0, NodeLoss.RERUN));
     }
 
     private TaskRecord fail(FailureHandlers node, TaskRecord task) {

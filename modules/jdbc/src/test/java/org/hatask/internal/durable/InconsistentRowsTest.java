@@ -21,22 +21,21 @@ class InconsistentRowsTest {
     @ValueSource(
             strings = {
                 "state = 'PENDING'",
-                "state = 'SUCCEEDED', worker = NULL, node_id = NULL",
+                "state = 'SUCCEEDED', worker = NULL, running_attempt = NULL",
                 "worker = NULL",
                 "ended_at = 1",
                 "due_at = 999999999999999999",
-                "attempts = '[]'",
+                "running_attempt = '[]'",
                 "attempts = '[null]'",
                 "attempts = attempts || '{}'",
-                "attempts = REGEXP_REPLACE(attempts, '[0-9]{13}', '-99999999999999')",
+                "running_attempt = REGEXP_REPLACE(running_attempt, '[0-9]{13}', '-99999999999999')",
                 "failure = '{\"message\":\"no\"}'"
             })
     void anInconsistentRowOfARunningTaskIsQuarantined(String change) {
         TaskStore store = stores.open();
         store.submit(List.of(
                 TaskRecord.submitted("t", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
-                        .leasedTo(new Lease("w.1", "n1"))
-                        .started(store.now(), 0, NodeLoss.RERUN)));
+                        .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN)));
         assertThat(store.find(List.of("t"))).hasSize(1);
 
         stores.jdbc().update("UPDATE ha_task SET " + change);

@@ -47,7 +47,7 @@ class LongRunDetectorTest {
     }
 
     private void start(String id) {
-        change(id, task -> task.leasedTo(new Lease("w.1", "n2")).started(now, 0, NodeLoss.RERUN));
+        change(id, task -> task.claimedBy(new Lease("w.1", "n2"), now, 0, NodeLoss.RERUN));
     }
 
     private void change(String id, UnaryOperator<TaskRecord> step) {

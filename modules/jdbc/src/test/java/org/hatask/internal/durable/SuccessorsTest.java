@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -34,7 +35,8 @@ class SuccessorsTest {
         submit("first", null);
         submit("second", "first");
 
-        assertThat(successors.replacementStep(submit("third", "second").leasedTo(LEASE)))
+        assertThat(successors.replacementStep(
+                        submit("third", "second").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)))
                 .isNull();
 
         assertThat(store.find(List.of("first", "second")))
@@ -44,9 +46,9 @@ class SuccessorsTest {
 
     @Test
     void aSuccessorWaitsIfAnEarlierTaskWasClaimedAgain() {
-        store.replace(List.of(submit("first", null).leasedTo(LEASE)));
+        store.replace(List.of(submit("first", null).claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)));
         submit("second", "first");
-        TaskRecord third = submit("third", "second").leasedTo(LEASE);
+        TaskRecord third = submit("third", "second").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN);
 
         // The second call finds the direct predecessor already cancelled.
         for (int i = 0; i < 2; i++) {
@@ -55,6 +57,6 @@ class SuccessorsTest {
             assertThat(released.state()).isEqualTo(TaskState.PENDING);
             assertThat(released.dueAt()).isAfter(store.now());
         }
-        assertThat(store.find(List.of("first")).get(0).state()).isEqualTo(TaskState.LEASED);
+        assertThat(store.find(List.of("first")).get(0).state()).isEqualTo(TaskState.RUNNING);
     }
 }

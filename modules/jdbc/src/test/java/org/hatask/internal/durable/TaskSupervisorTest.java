@@ -91,15 +91,15 @@ class TaskSupervisorTest {
         return node.incarnation() + ".1";
     }
 
-    private TaskRecord leased(String id, int maxAttempts) {
+    private TaskRecord running(String id, int maxAttempts, NodeLoss onNodeLoss) {
         store.register(workerOf(OTHER), Duration.ofMinutes(1));
         store.submit(List.of(TaskRecord.submitted(
                 id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
-        return change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
+        return change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
     }
 
     private TaskRecord running(String id, int maxAttempts) {
-        return change(leased(id, maxAttempts).started(store.now(), 0, NodeLoss.RERUN));
+        return running(id, maxAttempts, NodeLoss.RERUN);
     }
 
     private TaskRecord change(TaskRecord changed) {
@@ -122,12 +122,12 @@ class TaskSupervisorTest {
 
     @Test
     void taskThatHadNotBegunIsGivenToOthersWhateverItsRetry() {
-        leased("t", 1);
+        change(Transitions.excuseAttempt(running("t", 1), 1));
 
         die(OTHER);
 
         assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
-        assertThat(task("t").attempts()).isEmpty();
+        assertThat(task("t").nodeDeaths()).isZero();
         assertThat(events).containsExactly(new TaskReassignedEvent("task", "t", "b", TaskState.PENDING));
         assertThat(changed).hasValue(1);
     }
@@ -135,7 +135,7 @@ class TaskSupervisorTest {
     @Test
     void taskThatMayHaveBegunRunsAgainUnlessItHasFailOnNodeLoss() {
         running("again", 1);
-        change(leased("once", 2).started(store.now(), 0, NodeLoss.FAIL));
+        running("once", 2, NodeLoss.FAIL);
 
         die(OTHER);
 
@@ -178,8 +178,7 @@ class TaskSupervisorTest {
             store.submit(List.of(
                     TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1)
                             .withSchedule(new ScheduledRun(id, store.now()))));
-            change(task(id).leasedTo(new Lease(workerOf(OTHER), "b")));
-            change(task(id).started(store.now(), 0, onNodeLoss));
+            change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
         }
     }
 
@@ -196,8 +195,7 @@ class TaskSupervisorTest {
     @Test
     void taskIsParkedAfterTheSecondNodeDeath() {
         change(Transitions.markLost(running("t", 9), store.now(), "another died", 2));
-        change(task("t").leasedTo(new Lease(workerOf(OTHER), "b")));
-        change(task("t").started(store.now(), 0, NodeLoss.RERUN));
+        change(task("t").claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, NodeLoss.RERUN));
 
         die(OTHER);
 
@@ -261,7 +259,7 @@ class TaskSupervisorTest {
     @Test
     void lockedTaskBlocksNeitherRecoveryNorExpiryOfOtherTasks() {
         for (String id : List.of("t1", "t2", "t3")) {
-            leased(id, 1);
+            running(id, 1);
         }
         store.submit(List.of(TaskRecord.submitted(
                 "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
@@ -281,7 +279,7 @@ class TaskSupervisorTest {
         new Housekeeper(locked, EngineInternals.writer(locked), lease, RETENTION, System::nanoTime).runRound();
 
         assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
-        assertThat(task("t2").state()).isEqualTo(TaskState.LEASED);
+        assertThat(task("t2").state()).isEqualTo(TaskState.RUNNING);
         assertThat(task("old").state()).isEqualTo(TaskState.FAILED);
     }
 

@@ -43,8 +43,7 @@ class ThenHandoverTest {
     private final TaskStore store = stores.open();
     private final TaskRecord then = TaskRecord.submitted(
                     BatchIds.then(BATCH, 1), "then", "()", "", store.now(), "n1", null, Duration.ZERO, null, 1)
-            .leasedTo(new Lease("w.1", "n1"))
-            .started(store.now(), 0, NodeLoss.RERUN);
+            .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
 
     private boolean handsOverTo(Map<String, Integer> tasks) {
         Node other = mock();

@@ -90,8 +90,7 @@ final class HaTaskApplication implements DurableContender {
 
         @Override
         boolean hasUnfinished() {
-            return !tasks.list(TASK, Set.of(TaskState.LEASED, TaskState.RUNNING), 1)
-                    .isEmpty();
+            return !tasks.list(TASK, Set.of(TaskState.RUNNING), 1).isEmpty();
         }
 
         /** Runs the maintenance of the task store, which a node does once a minute. */

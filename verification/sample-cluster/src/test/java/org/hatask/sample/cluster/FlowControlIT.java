@@ -144,7 +144,7 @@ class FlowControlIT extends ProcessTest {
         await("the other nodes take over the tasks of the frozen node")
                 .atMost(TIMEOUT)
                 .until(() -> count("ha_task_worker") == nodes.size() - 1
-                        && count("ha_task WHERE node_id = '" + master.id() + "'") == 0);
+                        && count("ha_task WHERE state = 'RUNNING' AND last_node_id = '" + master.id() + "'") == 0);
         awaitProgress();
         master.resume();
         freeze = new Freeze(master.id(), from, System.currentTimeMillis());

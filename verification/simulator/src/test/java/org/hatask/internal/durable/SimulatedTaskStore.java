@@ -112,8 +112,11 @@ final class SimulatedTaskStore {
                         && leaseEnds.containsKey(request.holder().worker()))
                 .toList();
         return due.stream()
-                .map(task -> put(task.leasedTo(request.holder())
-                        .started(now(), 0, request.tasks().get(task.task()).onNodeLoss())))
+                .map(task -> put(task.claimedBy(
+                        request.holder(),
+                        now(),
+                        0,
+                        request.tasks().get(task.task()).onNodeLoss())))
                 .toList();
     }
 

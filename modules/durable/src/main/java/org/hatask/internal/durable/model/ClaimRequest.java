@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.TaskLimit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     execute the task
  * @param atMost the maximum number of tasks, at least 1
  * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
- *     slot (the capacity to execute one task)
+ *     slot (the capacity to execute one task). The attempts are then excused, because their methods may never be called. A rerun is
+ *     not excused, so that a task that crashes nodes is still parked
  * @param limits the limits in the cluster. A task is claimed only if all limits that list its name allow that
  * @param overdueBefore tasks that were due before this time are claimed first, oldest first and regardless of their priority; null to
  *     claim strictly by priority
@@ -88,32 +90,19 @@ public record ClaimRequest(
     }
 
     /**
-     * Returns the task as claimed by the worker, with the same version. The state is RUNNING if {@link #startsWithClaim} is true, and
-     * otherwise LEASED.
+     * Returns the task as claimed by the worker.
      *
      * @param task a task that is due, and whose name and signature are in this request
-     * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
     public TaskRecord claim(TaskRecord task, Instant now) {
-        TaskRecord leased = task.leasedTo(holder);
-        Claimable wanted = wanted(task);
-        return startsWithClaim(wanted) ? leased.started(now, wanted.epoch(), wanted.onNodeLoss()) : leased;
+        Claimable wanted = Objects.requireNonNull(tasks.get(task.task()));
+        TaskRecord claimed = task.claimedBy(holder, now, wanted.epoch(), wanted.onNodeLoss());
+        boolean isRerun = task.state() == TaskState.PENDING && task.attempt() > 0;
+        return inAdvance && !isRerun ? claimed.edit(draft -> draft.editLastAttempt(TaskAttempt::asExcused)) : claimed;
     }
 
-    /**
-     * Returns whether the claim may also record the start. A task that may wait for a slot and has {@link NodeLoss#FAIL} is only leased:
-     * otherwise it would fail with its node although its method was never called.
-     */
-    public boolean startsWithClaim(Claimable wanted) {
-        return !inAdvance || wanted.onNodeLoss() == NodeLoss.RERUN;
-    }
-
-    private Claimable wanted(TaskRecord task) {
-        return Objects.requireNonNull(tasks.get(task.task()));
-    }
-
-    /** Returns the attempt that {@link #claim} adds to a new task, for a store that claims tasks without reading them first. */
-    public TaskAttempt firstAttempt(Claimable wanted, Instant now) {
+    /** Returns a new attempt of the worker, for a store that claims tasks without reading them first. */
+    public TaskAttempt newAttempt(Claimable wanted, Instant now) {
         return TaskAttempt.started(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
     }
 }

@@ -1,6 +1,8 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.hatask.NodeLoss;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param number the number of the attempt, from 1 and over the whole life of the task
  * @param nodeId the id of the executing node
  * @param epoch the epoch of the master for a MASTER task, and otherwise 0
- * @param startedAt the time just before the method was called
+ * @param startedAt the time of the claim
  * @param endedAt when the attempt finished; null until then
  * @param end the outcome; null while the attempt runs
  * @param error the error message, or null
  * @param onNodeLoss what happens to the task if the node is lost, as declared on the node of this attempt. The value is
  *     stored, because the node that handles the loss may run another version of the application
  * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#POISON}),
- *     because its node was shutting down or has survived
+ *     because its node was shutting down or has survived, or because the task was claimed {@linkplain ClaimRequest#inAdvance in advance}
  * @param traceId the id of the attempt's trace; null without a tracer, and for an attempt that has succeeded or was lost
  */
 public record TaskAttempt(
@@ -74,5 +76,27 @@ public record TaskAttempt(
     /** Returns whether the attempt was interrupted or lost, and so has no outcome of its own. */
     public boolean wasInterruptedOrLost() {
         return end == End.INTERRUPTED || end == End.LOST;
+    }
+
+    /** Returns this attempt as one whose loss does not count as a node death. */
+    public TaskAttempt asExcused() {
+        return new TaskAttempt(number, nodeId, epoch, startedAt, endedAt, end, error, onNodeLoss, true, traceId);
+    }
+
+    /** Returns this attempt with the id of its trace. */
+    public TaskAttempt withTraceId(String id) {
+        return new TaskAttempt(number, nodeId, epoch, startedAt, endedAt, end, error, onNodeLoss, excused, id);
+    }
+
+    /** Returns a new list of the earlier attempts that are kept, followed by this attempt with the next number. */
+    public List<TaskAttempt> appendTo(List<TaskAttempt> earlier) {
+        int next = earlier.isEmpty() ? 1 : earlier.get(earlier.size() - 1).number + 1;
+        List<TaskAttempt> all = new ArrayList<>(earlier);
+        all.add(new TaskAttempt(next, nodeId, epoch, startedAt, endedAt, end, error, onNodeLoss, excused, traceId));
+        if (all.size() > TaskRecord.MAX_ATTEMPTS_KEPT) {
+            // Drops the second attempt, because the first one is always kept.
+            all.remove(1);
+        }
+        return all;
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param ordered whether the submitting node declared the task as {@linkplain TaskLimit#ordered ordered}, so that the store must record
  *     the order of the commits
  * @param predecessor the id of the task that was claimed when this task was {@linkplain TaskStore#replaceWaiting submitted to replace}
- *     it, or null. This task is not claimed while its predecessor is LEASED or RUNNING
+ *     it, or null. This task is not claimed while its predecessor is RUNNING
  */
 public record TaskFlow(
         @Nullable String key,

@@ -2,10 +2,9 @@ package org.hatask.internal.durable.model;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
@@ -35,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
  * @param failures how many attempts have failed or timed out after those earlier attempts
  * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
- * @param lease the worker that has claimed the task; null unless the task is LEASED or RUNNING
+ * @param claimNo the number of the last claim, or 0 before the first. Each claim raises the number
+ * @param lease the worker that has claimed the task; null unless the task is RUNNING
  * @param cancelRequested whether the running attempt is to be cancelled
  * @param attempts the attempts, oldest first. Only the first attempt and the newest ones are kept, at most {@value
  *     #MAX_ATTEMPTS_KEPT} in total
@@ -68,6 +68,7 @@ public record TaskRecord(
         int attemptsBefore,
         int failures,
         int nodeDeaths,
+        long claimNo,
         @Nullable Lease lease,
         boolean cancelRequested,
         List<TaskAttempt> attempts,
@@ -110,7 +111,7 @@ public record TaskRecord(
                 "its id, name or signature contains a control character");
         submittedBy = StoredValues.oneLine(submittedBy);
         progress = progress == null ? null : StoredValues.oneLine(progress);
-        check(state.isHeld() == (lease != null), "its lease does not match its state");
+        check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
         check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
         check(state.isFinal() == (endedAt != null), "its end time does not match its state");
     }
@@ -138,34 +139,25 @@ public record TaskRecord(
             Duration delay,
             @Nullable Duration timeToLive,
             int maxAttempts) {
-        return new TaskRecord(
-                id,
-                0,
-                task,
-                signature,
-                arguments,
-                TaskState.PENDING,
-                now,
-                submittedBy,
-                key,
-                now.plus(delay),
-                timeToLive == null ? null : now.plus(timeToLive),
-                maxAttempts,
-                0,
-                0,
-                0,
-                null,
-                false,
-                List.of(),
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                null,
-                TaskFlow.NONE,
-                null);
+        TaskDraft draft = new TaskDraft();
+        draft.id = id;
+        draft.task = task;
+        draft.signature = signature;
+        draft.arguments = arguments;
+        draft.submittedBy = submittedBy;
+        draft.key = key;
+        draft.maxAttempts = maxAttempts;
+        draft.submittedAt = now;
+        draft.dueAt = now.plus(delay);
+        draft.expiresAt = timeToLive == null ? null : now.plus(timeToLive);
+        return draft.toRecord();
+    }
+
+    /** Returns a copy with the changes that the given code makes to a draft. */
+    public TaskRecord edit(Consumer<TaskDraft> changes) {
+        TaskDraft draft = new TaskDraft(this);
+        changes.accept(draft);
+        return draft.toRecord();
     }
 
     /** Returns the number of the last attempt, or 0 before the first. */
@@ -182,7 +174,7 @@ public record TaskRecord(
 
     /** Returns whether this worker has claimed the task. */
     public boolean isHeldBy(String worker) {
-        return state.isHeld() && lease != null && lease.worker().equals(worker);
+        return lease != null && lease.worker().equals(worker);
     }
 
     /** Returns whether the task waits, has reached its due time and has not expired. */
@@ -213,50 +205,51 @@ public record TaskRecord(
     }
 
     /**
-     * Returns the task as claimed by a worker, in the state LEASED. A store calls this through {@link ClaimRequest#claim}.
+     * Returns the task as claimed by a worker: RUNNING, with the next claim number and a new attempt.
      *
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
-    public TaskRecord leasedTo(Lease holder) {
-        require(TaskState.PENDING, TaskState.RETRY_WAIT);
-        return with(version, TaskState.LEASED, holder, attempts, schedule, flow, onFailure);
+    public TaskRecord claimedBy(Lease holder, Instant now, long epoch, NodeLoss onNodeLoss) {
+        if (state != TaskState.PENDING && state != TaskState.RETRY_WAIT) {
+            throw new IllegalStateException("Task " + this + " cannot be claimed, because it does not wait");
+        }
+        return edit(draft -> {
+            draft.state = TaskState.RUNNING;
+            draft.claimNo++;
+            draft.lease = holder;
+            draft.attempts = TaskAttempt.started(1, holder.nodeId(), epoch, now, onNodeLoss)
+                    .appendTo(attempts);
+        });
     }
 
-    /**
-     * Returns the task in the state RUNNING, with a new attempt. A store calls this through {@link ClaimRequest#claim}.
-     *
-     * @throws IllegalStateException unless the task is LEASED
-     */
-    public TaskRecord started(Instant now, long epoch, NodeLoss onNodeLoss) {
-        require(TaskState.LEASED);
-        List<TaskAttempt> newAttempts = new ArrayList<>(attempts);
-        newAttempts.add(
-                TaskAttempt.started(attempt() + 1, Objects.requireNonNull(lease).nodeId(), epoch, now, onNodeLoss));
-        if (newAttempts.size() > MAX_ATTEMPTS_KEPT) {
-            // Drops the second attempt, because the first one is always kept.
-            newAttempts.remove(1);
-        }
-        return with(version, TaskState.RUNNING, lease, newAttempts, schedule, flow, onFailure);
+    /** Returns whether the claim under which a worker got the given record still holds in this record. */
+    public boolean hasClaimOf(TaskRecord claimed) {
+        return lease != null && lease.equals(claimed.lease) && claimNo == claimed.claimNo;
+    }
+
+    /** Returns the attempts without the running one. */
+    public List<TaskAttempt> endedAttempts() {
+        return state == TaskState.RUNNING ? attempts.subList(0, attempts.size() - 1) : attempts;
     }
 
     /** Returns the same record with another version. */
     public TaskRecord withVersion(long newVersion) {
-        return with(newVersion, state, lease, attempts, schedule, flow, onFailure);
+        return edit(draft -> draft.version = newVersion);
     }
 
     /** Returns the same record as the run of a schedule. */
     public TaskRecord withSchedule(ScheduledRun run) {
-        return with(version, state, lease, attempts, run, flow, onFailure);
+        return edit(draft -> draft.schedule = run);
     }
 
     /** Returns the same record with another key or priority. */
     public TaskRecord withFlow(TaskFlow newFlow) {
-        return with(version, state, lease, attempts, schedule, newFlow, onFailure);
+        return edit(draft -> draft.flow = newFlow);
     }
 
     /** Returns the same record with another description of its failure handler, or with null for none. */
     public TaskRecord withOnFailure(@Nullable String newOnFailure) {
-        return with(version, state, lease, attempts, schedule, flow, newOnFailure);
+        return edit(draft -> draft.onFailure = newOnFailure);
     }
 
     /**
@@ -265,34 +258,14 @@ public record TaskRecord(
      * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
      */
     public TaskRecord summary() {
-        return new TaskRecord(
-                id,
-                -1,
-                task,
-                signature,
-                "",
-                state,
-                submittedAt,
-                submittedBy,
-                key,
-                dueAt,
-                expiresAt,
-                maxAttempts,
-                attemptsBefore,
-                failures,
-                nodeDeaths,
-                lease,
-                cancelRequested,
-                attempts,
-                progress,
-                checkpoint == null ? null : "",
-                null,
-                failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null),
-                endedAt,
-                failedAt,
-                schedule,
-                flow.summary(),
-                onFailure);
+        return edit(draft -> {
+            draft.version = -1;
+            draft.arguments = "";
+            draft.checkpoint = checkpoint == null ? null : "";
+            draft.result = null;
+            draft.failure = failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null);
+            draft.flow = flow.summary();
+        });
     }
 
     /** Returns the snapshot of the task that the public API exposes. */
@@ -327,51 +300,5 @@ public record TaskRecord(
     @Override
     public String toString() {
         return task + " " + id + " (" + state + ", attempt " + attempt() + ")";
-    }
-
-    private void require(TaskState first, TaskState... others) {
-        EnumSet<TaskState> allowed = EnumSet.of(first, others);
-        if (!allowed.contains(state)) {
-            throw new IllegalStateException(
-                    "Task " + this + " cannot make this transition, because its state is not one of " + allowed);
-        }
-    }
-
-    private TaskRecord with(
-            long newVersion,
-            TaskState newState,
-            @Nullable Lease newLease,
-            List<TaskAttempt> newAttempts,
-            @Nullable ScheduledRun newSchedule,
-            TaskFlow newFlow,
-            @Nullable String newOnFailure) {
-        return new TaskRecord(
-                id,
-                newVersion,
-                task,
-                signature,
-                arguments,
-                newState,
-                submittedAt,
-                submittedBy,
-                key,
-                dueAt,
-                expiresAt,
-                maxAttempts,
-                attemptsBefore,
-                failures,
-                nodeDeaths,
-                newLease,
-                cancelRequested,
-                newAttempts,
-                progress,
-                checkpoint,
-                result,
-                failure,
-                endedAt,
-                failedAt,
-                newSchedule,
-                newFlow,
-                newOnFailure);
     }
 }

@@ -111,11 +111,9 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
      * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request lists its name and signature. The store
-     * replaces each task atomically with {@link ClaimRequest#claim}, or with {@link TaskRecord#leasedTo} if it cannot record the start
-     * in the same write.
+     * replaces each task atomically with {@link ClaimRequest#claim}.
      *
-     * @return the claimed tasks with their new versions; empty if the worker is not registered. A task is RUNNING if the start of its
-     *     attempt is already recorded, and LEASED if the task is only reserved and the engine must still record the start
+     * @return the claimed tasks; empty if the worker is not registered
      */
     List<TaskRecord> claim(ClaimRequest request);
 
@@ -127,7 +125,7 @@ public interface TaskStore extends AutoCloseable {
      * <ul>
      *   <li>If the owner is PENDING or in RETRY_WAIT, it keeps its id and gets the arguments, due time, time to live, key and priority of
      *       the given task, and a new set of attempts. Its progress, checkpoint and failure are cleared, and its predecessor stays.
-     *   <li>Otherwise the given task is stored and becomes the owner. If the former owner is LEASED or RUNNING, it is recorded as the
+     *   <li>Otherwise the given task is stored and becomes the owner. If the former owner is RUNNING, it is recorded as the
      *       {@linkplain TaskFlow#predecessor predecessor}. A former owner that has never started passes on its own
      *       predecessor.
      * </ul>

@@ -170,7 +170,7 @@ public final class Schedules {
         }
         String waits = isPaused(run.task(), tasks.paused()) ? "waits until the task is resumed" : "waits to start";
         throw new IllegalStateException("The run for " + RunHistory.scheduledFor(run) + " "
-                + (run.state().isHeld() ? "is in progress" : waits)
+                + (run.state() == TaskState.RUNNING ? "is in progress" : waits)
                 + ", and runs do not overlap. Try again when that run has finished.");
     }
 

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("version", task -> task.version() + 1),
             text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
+            number("claim_no", TaskRecord::claimNo),
             number("due_at", task -> millis(task.dueAt())),
             number("priority", task -> (long) task.flow().priority()),
             number("expires_at", task -> millis(task.expiresAt())),
@@ -73,7 +75,9 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("failed_at", task -> millis(task.failedAt())),
             text(
                     "attempts",
-                    task -> task.attempts().isEmpty() ? TaskRows.NO_ATTEMPTS : TaskJson.writeAttempts(task.attempts())),
+                    task -> task.endedAttempts().isEmpty()
+                            ? TaskRows.NO_ATTEMPTS
+                            : TaskJson.writeAttempts(task.endedAttempts())),
             text("progress", TaskRecord::progress),
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
@@ -81,14 +85,14 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text(EncryptedColumns.UPDATE_KEY, task -> null),
             text("lane", LaneTables::laneColumn),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
-            text("node_id", task -> task.lease() == null ? null : task.lease().nodeId()));
+            text("running_attempt", Column::runningAttempt));
 
     static final List<Column> ALL = Stream.concat(INSERT_ONLY_COLUMNS.stream(), UPDATED_COLUMNS.stream())
             .toList();
 
     /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
-            .filter(column -> !List.of("lane", "worker", "node_id").contains(column.name))
+            .filter(column -> !List.of("lane", "worker", "running_attempt").contains(column.name))
             .toList();
 
     /** The type of a column's parameter. */
@@ -114,6 +118,12 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     private static Column number(String name, Function<TaskRecord, @Nullable Object> value) {
         return new Column(name, ColumnType.NUMBER, value);
+    }
+
+    private static @Nullable String runningAttempt(TaskRecord task) {
+        List<TaskAttempt> running = task.attempts()
+                .subList(task.endedAttempts().size(), task.attempts().size());
+        return running.isEmpty() ? null : TaskJson.writeAttempts(running);
     }
 
     private static @Nullable Long millis(@Nullable Instant time) {

@@ -23,7 +23,7 @@ import org.hatask.internal.jdbc.SqlSession;
 
 /**
  * Implements {@link JdbcTaskStore#claim}: reserves due tasks for one worker (the registration of a node in the store),
- * and records the start of their attempts where possible. Concurrent claims skip the rows that this claim has locked.
+ * and records the start of their attempts. Concurrent claims skip the rows that this claim has locked.
  * The locks last only as long as the statements; no row is locked while a task runs. An instance runs once, on one
  * thread.
  *
@@ -77,8 +77,7 @@ final class JdbcClaim {
             """;
 
     /**
-     * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. Starts only first attempts, because SQL
-     * cannot extend the list of attempts; other tasks become LEASED, and the worker records their start later. {@code
+     * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. {@code
      * ctid} is the physical address of a row. The subqueries around parameters and the outer limits steer the planner,
      * like {@code {first}} in {@link SqlDialect}.
      */
@@ -92,11 +91,11 @@ final class JdbcClaim {
                   AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
-            SET version = LEAST(version, {maxVersion}) + 1, worker = :worker, node_id = :node,
-                state = CASE WHEN {starts} THEN 'RUNNING' ELSE 'LEASED' END,
-                last_node_id = CASE WHEN {starts} THEN :node ELSE last_node_id END,
-                attempts = CASE WHEN {starts}
-                    THEN (CAST(:firstAttempts AS text[]))[array_position(CAST(:tasks AS text[]), task)] ELSE attempts END
+            SET version = LEAST(version, {maxVersion}) + 1, state = 'RUNNING', worker = :worker, last_node_id = :node,
+                claim_no = LEAST(claim_no, {maxVersion}) + 1,
+                -- The rule of ClaimRequest.claim.
+                running_attempt = (CASE WHEN :inAdvance AND (state = 'RETRY_WAIT' OR last_node_id IS NULL)
+                    THEN CAST(:excusedAttempts AS text[]) ELSE CAST(:attempts AS text[]) END)[array_position(CAST(:tasks AS text[]), task)]
             -- The array makes the inner query run once. A join might run it again and lock more rows.
             WHERE id = ANY (ARRAY(
                 SELECT l.id FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (
@@ -114,10 +113,9 @@ final class JdbcClaim {
                         SELECT * FROM ({range} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
                 ) c, LATERAL (SELECT id FROM {tasks} t WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
                 LIMIT (SELECT n FROM asked)))
-            RETURNING {columns}, worker, node_id
+            RETURNING {columns}, worker, running_attempt
             """.replace("{range}", RANGE_IN_POSTGRESQL)
             .replace("{claimable}", claimable("c.signature", "c.left_millis"))
-            .replace("{starts}", ":start AND attempts = '" + TaskRows.NO_ATTEMPTS + "'")
             .replace("{overdueRank}", Integer.toString(OVERDUE_RANK))
             .replace("{skipped}", Integer.toString(MAX_SKIPPED))
             .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
@@ -155,7 +153,7 @@ final class JdbcClaim {
      * Locks the candidates that have not changed since they were read, provided that the worker is still registered.
      */
     private static final String LOCK_UNCHANGED = """
-            SELECT {columns}, worker, node_id FROM {tasks} {primaryKey}
+            SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', version) IN (:idsWithVersions)
               AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
@@ -190,7 +188,7 @@ final class JdbcClaim {
                 ready_at <= {now} AND {notOutdated} AND {decryptable} AND signature = %s
                 AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {now} - %s)
                 AND (predecessor IS NULL
-                     OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') NOT IN ('LEASED', 'RUNNING'))
+                     OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
                 """.formatted(signature, leftToOthersMillis);
     }
 
@@ -214,18 +212,26 @@ final class JdbcClaim {
         Map<String, Object> parameters = new HashMap<>(DueQueues.arrays(request));
         parameters.putAll(Map.of(
                 "leftToOthers",
-                        tasks.stream()
-                                .map(task -> leftToOthersMillis(request, task))
-                                .toArray(Long[]::new),
-                "firstAttempts",
-                        tasks.stream()
-                                .map(task -> TaskJson.writeAttempts(List.of(request.firstAttempt(task, now))))
-                                .toArray(String[]::new),
-                "overdueBefore", overdueBefore,
-                "start", tasks.stream().allMatch(request::startsWithClaim),
-                "worker", request.holder().worker(),
-                "node", request.holder().nodeId(),
-                "atMost", request.atMost()));
+                tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new),
+                "attempts",
+                tasks.stream()
+                        .map(task -> TaskJson.writeAttempts(List.of(request.newAttempt(task, now))))
+                        .toArray(String[]::new),
+                "excusedAttempts",
+                tasks.stream()
+                        .map(task -> TaskJson.writeAttempts(
+                                List.of(request.newAttempt(task, now).asExcused())))
+                        .toArray(String[]::new),
+                "overdueBefore",
+                overdueBefore,
+                "inAdvance",
+                request.inAdvance(),
+                "worker",
+                request.holder().worker(),
+                "node",
+                request.holder().nodeId(),
+                "atMost",
+                request.atMost()));
         parameters.put(
                 "startTasks", starts.stream().map(ClaimPositions.Start::task).toArray(String[]::new));
         parameters.put(

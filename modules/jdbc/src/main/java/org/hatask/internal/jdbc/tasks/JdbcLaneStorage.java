@@ -28,7 +28,7 @@ final class JdbcLaneStorage implements LaneStorage<SQLException> {
 
     private static final String HELD = """
             SELECT id, task, key_hash FROM {tasks} {index held}
-            WHERE cluster = {cluster} AND worker >= '' AND {filter state IN ('LEASED', 'RUNNING')}
+            WHERE cluster = {cluster} AND worker >= '' AND {filter state = 'RUNNING'}
             ORDER BY {h2 cluster,} worker {limit 2147483647}
             """;
 
@@ -67,7 +67,8 @@ final class JdbcLaneStorage implements LaneStorage<SQLException> {
             FOR UPDATE SKIP LOCKED
             """;
 
-    private static final String READ = "SELECT {columns}, worker, node_id FROM {tasks} {primaryKey} WHERE id IN (:ids)";
+    private static final String READ =
+            "SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
 
     private static final Comparator<Candidate> BY_DUE_TIME =
             Comparator.comparingLong(Candidate::dueAt).thenComparingLong(Candidate::position);

@@ -90,9 +90,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
 
     private static final String HELD_BY = """
-            SELECT {summaryColumns}, worker, node_id FROM {tasks} {index held}
+            SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index held}
             -- For an equality, PostgreSQL reads the whole table if it estimates that the value is common.
-            WHERE cluster = {cluster} AND worker >= :worker AND worker <= :worker AND {filter state IN ('LEASED', 'RUNNING')}
+            WHERE cluster = {cluster} AND worker >= :worker AND worker <= :worker AND {filter state = 'RUNNING'}
             ORDER BY {h2 cluster,} worker {limit 2147483647}
             """;
 
@@ -103,7 +103,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private static final String SELECT_ABANDONED = """
             {first :atMost SELECT id, %s FROM {tasks} {index held}
              WHERE cluster = {cluster} AND worker >= ''
-               AND {filter state IN ('LEASED', 'RUNNING') AND {decryptable}
+               AND {filter state = 'RUNNING' AND {decryptable}
                            AND worker NOT IN (SELECT w.worker FROM {workers} w WHERE w.cluster = {cluster})}
              ORDER BY {h2 cluster,} worker}
             """.formatted(PAYLOAD_BYTES);

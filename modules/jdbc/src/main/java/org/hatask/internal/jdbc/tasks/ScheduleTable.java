@@ -56,7 +56,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
             """.formatted(summaries(index("due")), summaries(index("run")));
 
     private static final String IS_OPEN =
-            "SELECT 1 FROM {tasks} WHERE id = :id AND state IN ('PENDING', 'RETRY_WAIT', 'LEASED', 'RUNNING')";
+            "SELECT 1 FROM {tasks} WHERE id = :id AND state IN ('PENDING', 'RETRY_WAIT', 'RUNNING')";
 
     private static final String QUARANTINE = "UPDATE {schedules} SET quarantined = TRUE WHERE " + KEY
             + " AND version = :version AND quarantined = FALSE";

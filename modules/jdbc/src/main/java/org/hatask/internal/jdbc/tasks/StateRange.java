@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes one range of the index that lists and counts tasks: the rows of one task name that have the same value in
  * the generated column {@code state_group}. That value, the <em>group</em>, is usually the task's state.
- * The states of a claimed task, LEASED and RUNNING, share the group HELD, so that
- * starting a claimed task changes no index. Rows with an invalid state have the group UNKNOWN.
+ * RUNNING tasks have the group HELD. Rows with an invalid state have the group UNKNOWN.
  *
  * @param inHistory whether the range is in the history table
  * @param group the value of {@code state_group}
@@ -86,7 +85,7 @@ record StateRange(
                 continue;
             }
             ranges.add(
-                    state.isHeld()
+                    state == TaskState.RUNNING
                             ? new StateRange(false, HELD, state, "state = '" + state + "'")
                             : new StateRange(false, state.name(), state, null));
             if (state.isFinal()) {

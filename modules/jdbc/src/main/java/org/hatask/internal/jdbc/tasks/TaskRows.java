@@ -44,7 +44,7 @@ final class TaskRows {
 
     private static final String FIND = """
             -- No index matches CONCAT, so the database looks up the ids instead of scanning all rows of the cluster.
-            SELECT {columns}, worker, node_id FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            SELECT {columns}, worker, running_attempt FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             UNION ALL
             SELECT {columns}, NULL, NULL FROM {history} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             """;
@@ -70,13 +70,13 @@ final class TaskRows {
         this.encryptedColumns = encrypted;
     }
 
-    /** Adds the rows of a statement that returns {@code {columns}, worker, node_id}. */
+    /** Adds the rows of a statement that returns {@code {columns}, worker, running_attempt}. */
     TaskRows select(String sql, Map<String, ?> parameters) throws SQLException {
         session.query(sql, parameters, row -> add(row, true));
         return this;
     }
 
-    /** Adds the rows of a query that selects {@code {summaryColumns}, worker, node_id}. */
+    /** Adds the rows of a query that selects {@code {summaryColumns}, worker, running_attempt}. */
     TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
         int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
@@ -152,10 +152,16 @@ final class TaskRows {
         if (version < 0 || version > MAX_VERSION) {
             throw new IllegalArgumentException("its version is out of range");
         }
+        long claimNo = row.getLong("claim_no");
+        if (claimNo < 0 || claimNo > MAX_VERSION) {
+            throw new IllegalArgumentException("its claim number is out of range");
+        }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
         List<TaskAttempt> attempts =
                 attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", withPayloads)));
+        TaskAttempt running = runningAttempt(row);
+        String worker = row.getString("worker");
         String failure = encryptedColumns.read(row, "failure", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
@@ -173,9 +179,10 @@ final class TaskRows {
                 row.getInt("attempts_before"),
                 row.getInt("failures"),
                 row.getInt("node_deaths"),
-                lease(row),
+                claimNo,
+                worker == null || running == null ? null : new Lease(worker, running.nodeId()),
                 row.getBoolean("cancel_requested"),
-                attempts,
+                running == null || state != TaskState.RUNNING ? attempts : running.appendTo(attempts),
                 encryptedColumns.read(row, "progress", withPayloads),
                 encryptedColumns.read(row, "checkpoint", withPayloads),
                 encryptedColumns.read(row, "result", withPayloads),
@@ -206,10 +213,16 @@ final class TaskRows {
                 : new ScheduledRun(id, require(Optional.ofNullable(time(row, "scheduled_for")), "its scheduled time"));
     }
 
-    private static @Nullable Lease lease(ResultSet row) throws SQLException {
-        String worker = row.getString("worker");
-        String node = row.getString("node_id");
-        return worker == null || node == null ? null : new Lease(worker, node);
+    /** Reads the attempt that the claim has written. The column is not encrypted, so it must not supply a message. */
+    private static @Nullable TaskAttempt runningAttempt(ResultSet row) throws SQLException {
+        String json = row.getString("running_attempt");
+        return json == null
+                ? null
+                : require(
+                        attempts(json).stream()
+                                .findFirst()
+                                .filter(attempt -> attempt.end() == null && attempt.error() == null),
+                        "its running attempt");
     }
 
     private static @Nullable Instant time(ResultSet row, String column) throws SQLException {

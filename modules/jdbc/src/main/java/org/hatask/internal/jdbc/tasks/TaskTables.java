@@ -29,7 +29,7 @@ final class TaskTables {
 
     /** Queries that fail unless the tables have the expected columns. */
     static final List<String> PROBES = List.of(
-            "SELECT {columns}, worker, node_id, lane, open_place, ready_at, ready_level, outdated_at, signature_hash, state_group, failed_task FROM {tasks} WHERE 1 = 0",
+            "SELECT {columns}, worker, running_attempt, lane, open_place, ready_at, ready_level, outdated_at, signature_hash, state_group, failed_task FROM {tasks} WHERE 1 = 0",
             "SELECT {columns}, state_group, failed_task, retained_since, open_place FROM {history} WHERE 1 = 0",
             "SELECT cluster, task, idempotency_key, id FROM {keys} WHERE 1 = 0",
             "SELECT cluster, worker, lease_end FROM {workers} WHERE 1 = 0",

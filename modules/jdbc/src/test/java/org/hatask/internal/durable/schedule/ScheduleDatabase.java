@@ -70,7 +70,7 @@ final class ScheduleDatabase implements AutoCloseable {
     }
 
     TaskRecord start(TaskRecord run, NodeLoss onNodeLoss) {
-        return write(run.leasedTo(new Lease("w.1", "n1")).started(now, 0, onNodeLoss));
+        return write(run.claimedBy(new Lease("w.1", "n1"), now, 0, onNodeLoss));
     }
 
     @Override

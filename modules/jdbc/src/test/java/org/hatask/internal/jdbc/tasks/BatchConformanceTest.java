@@ -271,7 +271,7 @@ public abstract class BatchConformanceTest {
     }
 
     private TaskRecord running(BatchRecord batch, int index) {
-        return find(batch, index).leasedTo(new Lease("w.1", "n1")).started(now, 0, NodeLoss.RERUN);
+        return find(batch, index).claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
     }
 
     private void replace(TaskRecord changed) {

@@ -106,9 +106,7 @@ abstract class BoundedWorkConformanceTest {
                 Map.of(
                         "worker",
                         "'w.2'",
-                        "node_id",
-                        "'n2'",
-                        "attempts",
+                        "running_attempt",
                         "'"
                                 + TaskJson.writeAttempts(
                                         List.of(TaskAttempt.started(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))

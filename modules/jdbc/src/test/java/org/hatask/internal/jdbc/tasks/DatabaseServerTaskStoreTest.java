@@ -89,8 +89,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     void anEndWhoseAnswerIsLostWithTheConnectionIsRecognizedAndWrittenOnce() throws Exception {
         register("w.1");
         TaskRecord task = submit(task("mail").build(newest));
-        TaskRecord running =
-                change(change(task.leasedTo(new Lease("w.1", "n1"))).started(newest.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
         TaskRecord held;
         try (DatabaseProxy relay = new DatabaseProxy(server);
                 HikariDataSource lossy = newPool(relay.dataSource())) {

@@ -515,13 +515,13 @@ public abstract class FlowControlConformanceTest {
                 } else {
                     changeAny(
                             choice < 8
-                                    ? task -> task.state().isHeld()
-                                    : task -> !task.state().isHeld());
+                                    ? task -> task.state() == TaskState.RUNNING
+                                    : task -> task.state() != TaskState.RUNNING);
                 }
             }
             while (!tasks.isEmpty()) {
                 for (TaskRecord task : List.copyOf(tasks.values())) {
-                    if (task.state().isHeld()) {
+                    if (task.state() == TaskState.RUNNING) {
                         record(succeed(task));
                     } else if (!isDue(task)) {
                         record(change(released(task, store.now())));
@@ -547,7 +547,7 @@ public abstract class FlowControlConformanceTest {
             TaskRecord task = matching.get(random.nextInt(matching.size()));
             Instant now = store.now();
             int choice = random.nextInt(8);
-            if (task.state().isHeld()) {
+            if (task.state() == TaskState.RUNNING) {
                 task = running(task);
                 record(change(
                         switch (choice) {
@@ -590,7 +590,9 @@ public abstract class FlowControlConformanceTest {
                     .filter(other -> limit.tasks().contains(other.task()))
                     .filter(other -> !limit.perKey() || key(other).equals(key(task)))
                     .toList();
-            long held = rivals.stream().filter(other -> other.state().isHeld()).count();
+            long held = rivals.stream()
+                    .filter(other -> other.state() == TaskState.RUNNING)
+                    .count();
             return limit.ordered()
                     ? held == 0 && rivals.get(0).id().equals(task.id())
                     : limit.concurrency() == 0 || held < limit.concurrency();
@@ -634,7 +636,7 @@ public abstract class FlowControlConformanceTest {
     }
 
     private TaskRecord running(TaskRecord held) {
-        return held.state() == TaskState.RUNNING ? held : change(held.started(store.now(), 0, NodeLoss.RERUN));
+        return held;
     }
 
     private TaskRecord succeed(TaskRecord held) {

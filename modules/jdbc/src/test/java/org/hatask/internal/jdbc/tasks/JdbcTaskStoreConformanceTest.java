@@ -276,7 +276,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
         TaskRecord ended =
                 change(Transitions.cancel(submit(task("mail").key("ended").build(newest)), newest.now()));
-        change(submit(task("mail").build(newest)).leasedTo(new Lease("gone.1", "n1")));
+        change(submit(task("mail").build(newest))
+                .claimedBy(new Lease("gone.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
         newest.pause("mail");
         List<TaskRecord> before = newest.list(new TaskQuery(null, Set.of(), null, 10));
 
@@ -400,13 +401,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord task = submit(task("mail").build(newest));
         transaction.executeWithoutResult(status -> {
             jdbc.update("INSERT INTO application VALUES (1)");
-            assertThat(newest.replace(List.of(task.leasedTo(new Lease("w.1", "n1")))))
+            assertThat(newest.replace(List.of(task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN))))
                     .containsExactly(true);
             TaskRecord leased = newest.find(List.of(task.id())).get(0);
-            assertThat(leased.state()).isEqualTo(TaskState.LEASED);
+            assertThat(leased.state()).isEqualTo(TaskState.RUNNING);
             // Another thread has its own transaction, which would wait here forever.
             List<Boolean> cancelled =
-                    inOtherThread(() -> newest.replace(List.of(Transitions.cancel(leased, newest.now()))));
+                    inOtherThread(() -> newest.replace(List.of(Transitions.markCancelled(leased, newest.now()))));
             assertThat(cancelled).containsExactly(true);
             assertThat(newest.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 10)))
                     .hasSize(1);
@@ -574,7 +575,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         try (Connection claim = pool.getConnection();
                 Statement statement = claim.createStatement()) {
             claim.setAutoCommit(false);
-            statement.execute("UPDATE ha_task SET state = 'LEASED', worker = 'w.1', node_id = 'n1', version = 2");
+            statement.execute(
+                    "UPDATE ha_task SET state = 'RUNNING', worker = 'w.1', running_attempt = '[[1,\"n1\",0,0,null,null,null,\"RERUN\",false]]', version = 2");
             Future<?> replacing = thread.submit(() -> transaction.executeWithoutResult(status -> {
                 assertThat(replaceWaiting("k", "2").flow().predecessor()).isEqualTo(first.id());
                 inOtherThread(() -> change(Transitions.cancel(find(first.id()), newest.now())));
@@ -672,8 +674,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     @Test
     void aCharacterThatTheDatabaseCannotKeepDoesNotKeepATaskFromEnding() {
         register("w.1");
-        TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
-                .started(newest.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(
+                submit(task("mail").build(newest)).claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
         assertThat(newest.replace(List.of(Transitions.withProgress(running, "half\0way", null))))
                 .containsExactly(true);
         assertThat(find(running.id()).progress()).isEqualTo("half way");
@@ -741,8 +743,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord task = submit(task("mail").build(newest));
         TaskRecord claimed = newest.claim(request("w.1", ALL, 10)).get(0);
         assertThat(claimed)
-                .isEqualTo(task.leasedTo(new Lease("w.1", "n1"))
-                        .started(claimed.attempts().get(0).startedAt(), WANTED.epoch(), NodeLoss.RERUN)
+                .isEqualTo(task.claimedBy(
+                                new Lease("w.1", "n1"),
+                                claimed.attempts().get(0).startedAt(),
+                                WANTED.epoch(),
+                                NodeLoss.RERUN)
                         .withVersion(task.version() + 1));
         assertThat(find(task.id())).isEqualTo(claimed);
     }
@@ -750,8 +755,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     @Test
     void aTaskThatIsRetriedComesBackFromTheHistory() {
         register("w.1");
-        TaskRecord running = change(change(submit(task("mail").build(newest)).leasedTo(new Lease("w.1", "n1")))
-                .started(newest.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(
+                submit(task("mail").build(newest)).claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(Transitions.markFailed(
                 running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
         newest.runMaintenance();
@@ -805,7 +810,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         }
         assertThat(newest.outdated(200)).hasSizeBetween(1, 5);
 
-        jdbc.update("UPDATE ha_task SET state = 'LEASED', worker = 'gone.1', node_id = 'n9'");
+        jdbc.update(
+                "UPDATE ha_task SET state = 'RUNNING', worker = 'gone.1', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'");
         assertThat(newest.abandoned(200)).hasSizeBetween(1, 5);
     }
 
@@ -962,7 +968,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         corrupt("ha_task", "failure = '{\"kind\":\"NONSENSE\"}'", tasks.get(1));
         corrupt("ha_task", "state = 'FROZEN'", tasks.get(2));
         corrupt("ha_task", "state = 'RUNNING', worker = 'w.1'", tasks.get(3));
-        corrupt("ha_task", "state = 'LEASED', worker = 'gone', node_id = 'n9', attempts = 'null'", tasks.get(4));
+        corrupt(
+                "ha_task",
+                "state = 'RUNNING', worker = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]', attempts = 'null'",
+                tasks.get(4));
         corrupt("ha_task_history", "attempts = ''", ended);
 
         assertThat(newest.abandoned(10)).isEmpty();
@@ -1063,7 +1072,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         for (String change : changes) {
             for (String state : List.of(
                     "state = 'PENDING'",
-                    "state = 'LEASED', worker = 'gone', node_id = 'n9'",
+                    "state = 'RUNNING', worker = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'",
                     change.startsWith("ended_at") ? "state = 'FAILED'" : "state = 'FAILED', ended_at = 1")) {
                 corrupt("ha_task", state + ", " + change, submit(task("mail").build(newest)));
             }
@@ -1081,9 +1090,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         newest.expire(newest.now().plusSeconds(60));
         Instant now = newest.now();
         assertThat(newest.replace(newest.abandoned(200).stream()
-                        .map(task -> task.state() == TaskState.LEASED
-                                ? Transitions.release(task, now)
-                                : Transitions.markLost(task, now, "lost", 3))
+                        .map(task -> Transitions.markLost(task, now, "lost", 3))
                         .toList()))
                 .containsOnly(true);
         newest.replace(newest.outdated(200).stream()
@@ -1094,7 +1101,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 200)))
                 .extracting(TaskRecord::id)
                 .contains(honest.id());
-        assertThat(find(honest.id()).state().isHeld()).isFalse();
+        assertThat(find(honest.id()).state() == TaskState.RUNNING).isFalse();
     }
 
     @ParameterizedTest

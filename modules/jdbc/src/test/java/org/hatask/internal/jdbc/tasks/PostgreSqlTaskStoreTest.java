@@ -16,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.Transitions;
@@ -110,7 +111,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 .toList());
         jdbc.execute("ANALYZE ha_task");
         for (UnaryOperator<TaskRecord> step : List.<UnaryOperator<TaskRecord>>of(
-                task -> Transitions.cancel(task, newest.now()), task -> task.leasedTo(new Lease("w.1", "n1")))) {
+                task -> Transitions.cancel(task, newest.now()),
+                task -> task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN))) {
             TaskRecord task = newest.find(List.of(tasks.get(0).id())).get(0);
             ExecutorService thread = Executors.newSingleThreadExecutor();
             try (Connection other = pool.getConnection()) {

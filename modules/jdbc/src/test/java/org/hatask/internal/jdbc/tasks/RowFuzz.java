@@ -145,9 +145,8 @@ class RowFuzz {
         };
     }
 
-    private static void run(TaskRecord claimed) {
+    private static void run(TaskRecord running) {
         Instant now = store.now();
-        TaskRecord running = claimed.state() == TaskState.RUNNING ? claimed : claimed.started(now, 0, NodeLoss.RERUN);
         steps(running.state()).forEach(step -> step.apply(running).view());
         store.replace(List.of(Transitions.markSucceeded(running, now, "[1]")));
     }
@@ -156,13 +155,8 @@ class RowFuzz {
         return switch (state) {
             case PENDING, RETRY_WAIT ->
                 List.of(
-                        task -> task.leasedTo(LEASE),
+                        task -> task.claimedBy(LEASE, NOW, 0, NodeLoss.RERUN),
                         task -> Transitions.markExpired(task, NOW),
-                        task -> Transitions.cancel(task, NOW));
-            case LEASED ->
-                List.of(
-                        task -> task.started(NOW, 1, NodeLoss.RERUN),
-                        task -> Transitions.release(task, NOW),
                         task -> Transitions.cancel(task, NOW));
             case RUNNING ->
                 List.of(

@@ -39,6 +39,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.FailedRun;
@@ -124,8 +125,7 @@ public abstract class TaskStoreConformanceTest {
                 .maxAttempts(3)
                 .build(store));
         register("w.1");
-        TaskRecord leased = change(kept.leasedTo(new Lease("w.1", "n1")));
-        TaskRecord running = change(leased.started(store.now(), 42, NodeLoss.RERUN));
+        TaskRecord running = change(kept.claimedBy(new Lease("w.1", "n1"), store.now(), 42, NodeLoss.RERUN));
         TaskRecord reported = change(reported(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
         TaskRecord failed = change(failed(
                 reported,
@@ -133,8 +133,7 @@ public abstract class TaskStoreConformanceTest {
                 new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
                 Duration.ofMillis(1)));
         assertThat(failed.state()).isEqualTo(TaskState.RETRY_WAIT);
-        TaskRecord again =
-                change(change(failed.leasedTo(new Lease("w.1", "n1"))).started(store.now(), 43, NodeLoss.RERUN));
+        TaskRecord again = change(failed.claimedBy(new Lease("w.1", "n1"), store.now(), 43, NodeLoss.RERUN));
         TaskRecord asked = change(cancel(again, store.now()));
         assertThat(asked.cancelRequested()).isTrue();
         TaskRecord done = change(succeeded(asked, store.now(), "\"ü€😀\""));
@@ -174,15 +173,14 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         Lease lease = new Lease("w.1", "n1");
         TaskRecord pending = submit(task("mail").build(store));
-        TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(lease));
-        TaskRecord running = change(
-                change(submit(task("mail").build(store)).leasedTo(lease)).started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord leased = change(submit(task("mail").build(store)).claimedBy(lease, store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(submit(task("mail").build(store)).claimedBy(lease, store.now(), 0, NodeLoss.RERUN));
         TaskRecord cancelled = change(cancel(submit(task("mail").build(store)), store.now()));
         submit(task("bill").build(store));
         List<TaskRecord> all = List.of(pending, leased, running, cancelled);
         for (Set<TaskState> states : List.of(
                 Set.of(TaskState.PENDING),
-                Set.of(TaskState.LEASED, TaskState.RUNNING),
+                Set.of(TaskState.RUNNING),
                 Set.of(TaskState.RUNNING, TaskState.CANCELLED),
                 Set.of(TaskState.CANCELLED),
                 Set.of(TaskState.PARKED, TaskState.RETRY_WAIT),
@@ -319,7 +317,7 @@ public abstract class TaskStoreConformanceTest {
         TaskRecord task = submit(task("mail").build(store));
         TaskRecord cancelled = change(cancel(task, store.now()));
         assertThat(cancelled.version()).isEqualTo(task.version() + 1);
-        assertThat(store.replace(List.of(task.leasedTo(new Lease("w.1", "n1")))))
+        assertThat(store.replace(List.of(task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN))))
                 .containsExactly(false);
         assertThat(find(task.id())).isEqualTo(cancelled);
     }
@@ -344,7 +342,8 @@ public abstract class TaskStoreConformanceTest {
     @Test
     void exactlyOneConcurrentChangeWins() throws Exception {
         TaskRecord task = submit(task("mail").build(store));
-        List<Boolean> won = inParallel(8, i -> store.replace(List.of(task.leasedTo(new Lease("w." + i, "n" + i))))
+        List<Boolean> won = inParallel(8, i -> store.replace(
+                        List.of(task.claimedBy(new Lease("w." + i, "n" + i), store.now(), 0, NodeLoss.RERUN)))
                 .get(0));
         assertThat(won).containsOnlyOnce(true);
         assertThat(find(task.id()).lease()).isEqualTo(new Lease("w." + won.indexOf(true), "n" + won.indexOf(true)));
@@ -451,10 +450,12 @@ public abstract class TaskStoreConformanceTest {
     void theTasksOfAReleasedWorkerAreAbandoned() {
         register("w.1");
         register("w.2");
-        TaskRecord leased = change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
-        TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0, NodeLoss.RERUN));
-        TaskRecord others = change(submit(task("mail").build(store)).leasedTo(new Lease("w.2", "n2")));
+        TaskRecord leased = change(
+                submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(
+                submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+        TaskRecord others = change(
+                submit(task("mail").build(store)).claimedBy(new Lease("w.2", "n2"), store.now(), 0, NodeLoss.RERUN));
         submit(task("mail").build(store));
         assertThat(store.heldBy("w.1"))
                 .as("heldBy returns summaries")
@@ -475,8 +476,8 @@ public abstract class TaskStoreConformanceTest {
     @Test
     void aFinishedTaskIsNotClaimedByAnyWorker() {
         register("w.1");
-        TaskRecord running = change(change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")))
-                .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(
+                submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         change(succeeded(running, store.now(), "1"));
         assertThat(store.heldBy("w.1")).isEmpty();
     }
@@ -486,10 +487,9 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         String large = "\"" + "x".repeat(5000) + "\"";
         String message = "odd ,\"error\":\" " + "\u0001".repeat(400) + ",";
-        TaskRecord running = change(
+        TaskRecord running =
                 change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
-                                .leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0, NodeLoss.RERUN));
+                        .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(failed(
                 change(reported(running, "half", "7")),
                 store.now(),
@@ -604,9 +604,8 @@ public abstract class TaskStoreConformanceTest {
     @Test
     void aRetryIsDueAfterItsPause() {
         register("w.1");
-        TaskRecord running =
-                change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(submit(task("mail").maxAttempts(2).build(store))
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         TaskRecord waiting = change(failed(running, store.now(), why, Duration.ofMillis(200)));
         eventually(() -> assertThat(store.claim(request("w.1", ALL, 10)))
@@ -619,9 +618,8 @@ public abstract class TaskStoreConformanceTest {
     void aFailedTaskIsReservedForOtherNodesAtFirst() {
         register("w.1");
         register("w.2");
-        TaskRecord running =
-                change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(submit(task("mail").maxAttempts(3).build(store))
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(failed(running, store.now(), why, Duration.ZERO));
         assertThat(store.claim(new ClaimRequest(
@@ -636,9 +634,8 @@ public abstract class TaskStoreConformanceTest {
     void aFailedTaskIsNotReservedForNodesThatCannotExecuteIt() {
         register("w.1");
         for (String name : List.of("mail", "bill")) {
-            TaskRecord running =
-                    change(change(submit(task(name).maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                            .started(store.now(), 0, NodeLoss.RERUN));
+            TaskRecord running = change(submit(task(name).maxAttempts(3).build(store))
+                    .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
             change(failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
@@ -650,18 +647,14 @@ public abstract class TaskStoreConformanceTest {
     @Test
     void aFailedTaskIsClaimedAgainIfThereIsNoOtherNode() {
         register("w.1");
-        TaskRecord running =
-                change(change(submit(task("mail").maxAttempts(3).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0, NodeLoss.RERUN));
+        TaskRecord running = change(submit(task("mail").maxAttempts(3).build(store))
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(failed(running, store.now(), why, Duration.ZERO));
         eventually(() -> {
             List<TaskRecord> again = store.claim(request("w.1", ALL, 10));
             assertThat(again).hasSize(1);
-            TaskRecord begun = again.get(0).state() == TaskState.RUNNING
-                    ? again.get(0)
-                    : change(again.get(0).started(store.now(), 7, NodeLoss.RERUN));
-            assertThat(begun.attempts())
+            assertThat(again.get(0).attempts())
                     .extracting(TaskAttempt::number, TaskAttempt::end)
                     .containsExactly(tuple(1, TaskAttempt.End.FAILED), tuple(2, null));
         });
@@ -710,13 +703,13 @@ public abstract class TaskStoreConformanceTest {
         submit(task("mail").at(store.now().minusSeconds(100)).build(store));
         change(cancel(submit(task("mail").build(store)), store.now()));
         register("w.1");
-        change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+        change(submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskCounts counts = store.counts();
         assertThat(counts.byState())
                 .containsEntry(TaskState.PENDING, 1L)
                 .containsEntry(TaskState.CANCELLED, 1L)
-                .containsEntry(TaskState.LEASED, 1L)
-                .containsEntry(TaskState.RUNNING, 0L);
+                .containsEntry(TaskState.RUNNING, 1L)
+                .containsEntry(TaskState.PARKED, 0L);
         assertThat(counts.oldestDueByTask().get("mail")).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
         assertThat(counts.unreadable()).isZero();
     }
@@ -746,10 +739,9 @@ public abstract class TaskStoreConformanceTest {
         submit(task("mail").at(past).build(store));
         submit(task("mail").delay(Duration.ofHours(1)).build(store));
         submit(task("mail").at(past).signature("(int)void").build(store));
-        TaskRecord running =
-                change(change(submit(task("mail").maxAttempts(2).build(store)).leasedTo(new Lease("w.1", "n1")))
-                        .started(store.now(), 0, NodeLoss.RERUN));
-        change(submit(task("mail").build(store)).leasedTo(new Lease("w.1", "n1")));
+        TaskRecord running = change(submit(task("mail").maxAttempts(2).build(store))
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+        change(submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         change(cancel(submit(task("mail").build(store)), store.now()));
         assertThat(store.waiting())
                 .containsExactlyInAnyOrder(
@@ -863,8 +855,10 @@ public abstract class TaskStoreConformanceTest {
         List<TaskRecord> mails = IntStream.range(0, 3)
                 .mapToObj(i -> change(expired(submit(task("mail").build(store)), start.plusSeconds(i))))
                 .toList();
-        TaskRecord parked = change(
-                parked(submit(task("bill").build(store)).leasedTo(new Lease("w.1", "n1")), start, "bad arguments"));
+        TaskRecord parked = change(parked(
+                submit(task("bill").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN),
+                start,
+                "bad arguments"));
         TaskRecord last = change(expired(submit(task("zip").build(store)), start));
         change(cancel(submit(task("mail").build(store)), start));
         store.runMaintenance();
@@ -1101,7 +1095,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     private TaskRecord start(TaskRecord task) {
-        return change(task.leasedTo(new Lease("w.1", "n1")).started(store.now(), 0, NodeLoss.RERUN));
+        return change(task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
     }
 
     // Fixtures
@@ -1269,7 +1263,7 @@ public abstract class TaskStoreConformanceTest {
         for (String id : List.of("interrupted", "failed")) {
             TaskRecord task = submit(TaskRecord.submitted(
                     id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
-            change(change(task.leasedTo(new Lease("w.1", "n2"))).started(past, 0, NodeLoss.RERUN));
+            change(task.claimedBy(new Lease("w.1", "n2"), past, 0, NodeLoss.RERUN));
         }
         change(interrupted(find("interrupted"), past, "stopped"));
         change(failed(find("failed"), past, new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
@@ -1283,13 +1277,20 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void aClaimInAdvanceDoesNotStartATaskThatFailsOnNodeLoss() {
-        store.register("w.1", Duration.ofMinutes(1));
-        submit(task("mail").maxAttempts(3).build(store));
-        ClaimRequest.Claimable once = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.FAIL);
+    void theLossOfAClaimInAdvanceCountsAsANodeDeathOnlyForARerun() {
+        register("w.1");
+        submit(task("mail").build(store));
+        ClaimRequest inAdvance =
+                new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, true);
 
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", once), Duration.ZERO, 9, true)))
-                .extracting(TaskRecord::state)
-                .containsExactly(TaskState.LEASED);
+        for (int claimNo = 1; claimNo <= 3; claimNo++) {
+            TaskRecord claimed = store.claim(inAdvance).get(0);
+            TaskRecord lost = change(Transitions.markLost(claimed, store.now(), "died", 9));
+
+            assertThat(claimed.claimNo()).isEqualTo(claimNo);
+            assertThat(claimed.attempt()).isEqualTo(claimNo);
+            assertThat(lost.failures()).isZero();
+            assertThat(lost.nodeDeaths()).isEqualTo(claimNo - 1);
+        }
     }
 }

@@ -1,0 +1,139 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/** Holds the components of a {@link TaskRecord} while {@link TaskRecord#edit} changes them. Not thread-safe. */
+public final class TaskDraft {
+
+    public String id = "";
+    public long version;
+    public String task = "";
+    public String signature = "";
+    public String arguments = "";
+    public TaskState state = TaskState.PENDING;
+    public Instant submittedAt = Instant.EPOCH;
+    public String submittedBy = "";
+    public @Nullable String key;
+    public Instant dueAt = Instant.EPOCH;
+    public @Nullable Instant expiresAt;
+    public int maxAttempts;
+    public int attemptsBefore;
+    public int failures;
+    public int nodeDeaths;
+    public long claimNo;
+    public @Nullable Lease lease;
+    public boolean cancelRequested;
+    public List<TaskAttempt> attempts = new ArrayList<>();
+    public @Nullable String progress;
+    public @Nullable String checkpoint;
+    public @Nullable String result;
+    public @Nullable TaskFailure failure;
+    public @Nullable Instant endedAt;
+    public @Nullable Instant failedAt;
+    public @Nullable ScheduledRun schedule;
+    public TaskFlow flow = TaskFlow.NONE;
+    public @Nullable String onFailure;
+
+    TaskDraft() {}
+
+    TaskDraft(TaskRecord record) {
+        id = record.id();
+        version = record.version();
+        task = record.task();
+        signature = record.signature();
+        arguments = record.arguments();
+        state = record.state();
+        submittedAt = record.submittedAt();
+        submittedBy = record.submittedBy();
+        key = record.key();
+        dueAt = record.dueAt();
+        expiresAt = record.expiresAt();
+        maxAttempts = record.maxAttempts();
+        attemptsBefore = record.attemptsBefore();
+        failures = record.failures();
+        nodeDeaths = record.nodeDeaths();
+        claimNo = record.claimNo();
+        lease = record.lease();
+        cancelRequested = record.cancelRequested();
+        attempts.addAll(record.attempts());
+        progress = record.progress();
+        checkpoint = record.checkpoint();
+        result = record.result();
+        failure = record.failure();
+        endedAt = record.endedAt();
+        failedAt = record.failedAt();
+        schedule = record.schedule();
+        flow = record.flow();
+        onFailure = record.onFailure();
+    }
+
+    public void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
+        editLastAttempt(last -> last.ended(now, attemptEnd, error));
+    }
+
+    public void editLastAttempt(UnaryOperator<TaskAttempt> change) {
+        int last = attempts.size() - 1;
+        attempts.set(last, change.apply(attempts.get(last)));
+    }
+
+    /** Removes the running attempt, because the task's method was never called. */
+    public void discardAttempt() {
+        attempts.remove(attempts.size() - 1);
+    }
+
+    /** Removes the lease and enters the next state. */
+    public void endClaim(TaskState next, Instant at) {
+        lease = null;
+        if (next == TaskState.FAILED || next == TaskState.PARKED) {
+            failedAt = at;
+        } else if (next.isFinal()) {
+            failedAt = null;
+        }
+        state = next;
+        if (next.isFinal()) {
+            endedAt = at;
+            if (next != TaskState.FAILED) {
+                failure = null;
+            }
+        } else if (next != TaskState.PARKED) {
+            dueAt = at;
+        }
+    }
+
+    TaskRecord toRecord() {
+        return new TaskRecord(
+                id,
+                version,
+                task,
+                signature,
+                arguments,
+                state,
+                submittedAt,
+                submittedBy,
+                key,
+                dueAt,
+                expiresAt,
+                maxAttempts,
+                attemptsBefore,
+                failures,
+                nodeDeaths,
+                claimNo,
+                lease,
+                cancelRequested,
+                attempts,
+                progress,
+                checkpoint,
+                result,
+                failure,
+                endedAt,
+                failedAt,
+                schedule,
+                flow,
+                onFailure);
+    }
+}
