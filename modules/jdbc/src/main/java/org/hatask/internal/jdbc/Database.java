@@ -34,6 +34,24 @@ public enum Database {
         return nowExpression;
     }
 
+    /** Returns the SQL expression for the database's current time, as a timestamp in whole milliseconds. */
+    public String currentTime() {
+        return switch (this) {
+            case POSTGRESQL -> "DATE_TRUNC('milliseconds', STATEMENT_TIMESTAMP())";
+            case MYSQL -> "UTC_TIMESTAMP(3)";
+            case H2, OTHER -> "DATE_TRUNC(MILLISECOND, CURRENT_TIMESTAMP)";
+        };
+    }
+
+    /** Returns the SQL expression that adds milliseconds to a timestamp. */
+    public String plusMillis(String time, String millis) {
+        return switch (this) {
+            case POSTGRESQL -> "(" + time + " + (" + millis + ") * INTERVAL '1 millisecond')";
+            case MYSQL -> "TIMESTAMPADD(MICROSECOND, (" + millis + ") * 1000, " + time + ")";
+            case H2, OTHER -> "DATEADD(MILLISECOND, CAST(" + millis + " AS BIGINT), " + time + ")";
+        };
+    }
+
     public static Database of(Connection connection) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT);
         if (product.contains("mysql") || product.contains("mariadb")) {

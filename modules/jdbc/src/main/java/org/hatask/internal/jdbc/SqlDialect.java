@@ -16,6 +16,7 @@ import org.springframework.util.ConcurrentLruCache;
  * <ul>
  * <li>{@code {h2 text}}, {@code {mysql text}}, {@code {postgresql text}}: the text in that database, and nothing in the
  * others.
+ * <li>{@code {nowPlus millis}}: the component's timestamp {@code {now}} plus a number of milliseconds.
  * <li>{@code {index ready}}: after a table, forces the index whose name is the main table's name followed by {@code
  * _ready}. Otherwise the database may scan a table that is or was small, and lock other rows or wait for them.
  * PostgreSQL accepts no hints; the next three placeholders lead its planner to the index.
@@ -71,6 +72,7 @@ public final class SqlDialect {
         return switch (name) {
             case "h2", "mysql", "postgresql" -> name.equalsIgnoreCase(database.name()) ? argument : "";
             case "index" -> "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted(indexPrefix + argument);
+            case "nowPlus" -> database.plusMillis("{now}", argument);
             case "filter" -> postgreSql ? "CASE WHEN " + argument + " THEN TRUE ELSE FALSE END" : argument;
             case "limit" -> postgreSql ? "LIMIT (SELECT " + argument + ")" : "LIMIT " + argument;
             case "first" -> {

@@ -7,6 +7,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -38,7 +39,7 @@ import org.springframework.util.ReflectionUtils;
  * untranslated. An instance is used by one thread.
  *
  * <p>A parameter is a single value, a non-empty list for {@code IN (:list)}, or an array for PostgreSQL. Use {@link
- * #nullable} for a value that may be null.
+ * #nullable} for a value that may be null. A time is an {@link Instant}, and is read with {@link SqlTimes}.
  *
  * @param timeoutSeconds the timeout of each statement; 0 keeps the connection's default
  * @param cachePlans false to make PostgreSQL plan every execution, which avoids outdated plans on the application's
@@ -91,7 +92,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
             return new int[0];
         }
         SqlParameterSource[] sources =
-                items.stream().map(parameters).map(SqlSession::source).toArray(SqlParameterSource[]::new);
+                items.stream().map(parameters).map(this::source).toArray(SqlParameterSource[]::new);
         return execute(template, true, sql -> JDBC.batchUpdate(sql, sources));
     }
 
@@ -140,7 +141,7 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
                 .collect(Collectors.joining(separator));
     }
 
-    private static SqlParameterSource source(Map<String, ?> parameters) {
+    private SqlParameterSource source(Map<String, ?> parameters) {
         MapSqlParameterSource source = new MapSqlParameterSource();
         parameters.forEach((name, value) -> source.addValue(name, toJdbcValue(value)));
         return source;
@@ -150,11 +151,15 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
      * Pads lists, and replaces the character NUL, which PostgreSQL rejects. A NUL in a progress text must not prevent a
      * task from finishing.
      */
-    private static @Nullable Object toJdbcValue(@Nullable Object value) {
+    private @Nullable Object toJdbcValue(@Nullable Object value) {
         if (value instanceof List<?> list) {
-            return pad(list.stream().map(SqlSession::toJdbcValue).toList());
+            return pad(list.stream().map(this::toJdbcValue).toList());
+        } else if (value instanceof Instant time) {
+            return SqlTimes.parameter(time, database());
+        } else if (value instanceof Instant[] times) {
+            return Stream.of(times).map(SqlTimes::arrayElement).toArray(String[]::new);
         } else if (value instanceof String[] texts) {
-            return Stream.of(texts).map(SqlSession::toJdbcValue).toArray(String[]::new);
+            return Stream.of(texts).map(this::toJdbcValue).toArray(String[]::new);
         }
         return value instanceof String text ? text.replace('\0', '\uFFFD') : value;
     }

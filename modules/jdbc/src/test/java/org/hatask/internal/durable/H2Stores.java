@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.tasks.Encryption;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -68,8 +69,11 @@ final class H2Stores implements AfterEachCallback {
         return (Connection) Proxy.newProxyInstance(
                 H2Stores.class.getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("prepareStatement") && arguments[0] instanceof String sql) {
-                        arguments[0] =
-                                sql.replace(Database.H2.nowExpression(), "CAST(" + clock.millis() + " AS BIGINT)");
+                        arguments[0] = sql.replace(
+                                        Database.H2.nowExpression(), "CAST(" + clock.millis() + " AS BIGINT)")
+                                .replace(
+                                        Database.H2.currentTime(),
+                                        SqlTimes.literal(Instant.ofEpochMilli(clock.millis()), Database.H2));
                     }
                     return AopUtils.invokeJoinpointUsingReflection(connection, method, arguments);
                 });

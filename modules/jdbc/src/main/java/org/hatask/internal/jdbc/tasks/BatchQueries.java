@@ -48,7 +48,7 @@ record BatchQueries(TaskStoreConnections connections, CorruptRowQuarantine quara
     private static final String COUNT_UNREADABLE = """
             SELECT COUNT(*) FROM (
                 {first :atMost SELECT state, details_key FROM {batches} {index batch_due}
-                 WHERE cluster = {cluster} AND check_at <= {now} ORDER BY {h2 cluster,} check_at}) b
+                 WHERE cluster = {cluster} AND check_at <= {nowMillis} ORDER BY {h2 cluster,} check_at}) b
             WHERE NOT (%s)
             """.formatted(READABLE);
 

@@ -99,6 +99,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     enum ColumnType {
         TEXT(Types.VARCHAR, "text", String[]::new),
         NUMBER(Types.BIGINT, "int8", Long[]::new),
+        TIME(Types.TIMESTAMP, "timestamptz", Instant[]::new),
         FLAG(Types.BOOLEAN, "bool", Boolean[]::new);
 
         private final int sqlType;

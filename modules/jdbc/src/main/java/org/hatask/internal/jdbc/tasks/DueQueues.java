@@ -44,11 +44,11 @@ final class DueQueues {
             """.formatted(BEFORE_FIRST_LEVEL);
 
     private static final String DUE_HEADS_IN_POSTGRESQL = WITH_HEADS_IN_POSTGRESQL
-            + "SELECT task, ready_level, ready_at, 1 AS due FROM heads WHERE ready_at <= {now}";
+            + "SELECT task, ready_level, ready_at, 1 AS due FROM heads WHERE ready_at <= {nowMillis}";
 
     /** Returns the requested name, because MySQL also finds a corrupt row whose name has trailing spaces. */
     private static final String NEXT_HEAD = """
-            (SELECT {h2 task}{mysql :task# AS task}, ready_level, ready_at, CASE WHEN ready_at <= {now} THEN 1 ELSE 0 END AS due
+            (SELECT {h2 task}{mysql :task# AS task}, ready_level, ready_at, CASE WHEN ready_at <= {nowMillis} THEN 1 ELSE 0 END AS due
              FROM {tasks} {index ready}
              WHERE cluster = {cluster} AND task = :task# AND signature_hash = %s AND ready_level >= :level#
              ORDER BY {h2 cluster, task, signature_hash,} ready_level, ready_at LIMIT 1)

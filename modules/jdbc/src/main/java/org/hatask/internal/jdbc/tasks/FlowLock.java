@@ -37,7 +37,7 @@ final class FlowLock {
      * PostgreSQL must follow the indexes in this transaction. The costs that this adds to a plan must not start the JIT compiler.
      */
     private static final String LOCK = """
-            SELECT {now} {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE),
+            SELECT {nowMillis} {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE),
                                        set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE),
                                        set_config('jit', 'off', TRUE)}
             FROM {lock} WHERE cluster = {cluster} FOR UPDATE SKIP LOCKED

@@ -85,8 +85,8 @@ final class JdbcClaim {
             , ranges AS (
                 SELECT task, signature, (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, ready_level, r.*
                 FROM heads, LATERAL (VALUES
-                    ({overdueRank}, ready_at, LEAST((SELECT CAST(:overdueBefore AS int8)) - 1, {now})),
-                    (ready_level >> 1, GREATEST((SELECT CAST(:overdueBefore AS int8)), ready_at), {now})) r (rank, first_at, last_at)
+                    ({overdueRank}, ready_at, LEAST((SELECT CAST(:overdueBefore AS int8)) - 1, {nowMillis})),
+                    (ready_level >> 1, GREATEST((SELECT CAST(:overdueBefore AS int8)), ready_at), {nowMillis})) r (rank, first_at, last_at)
                 WHERE ready_at IS NOT NULL AND first_at <= last_at
                   AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
@@ -137,7 +137,7 @@ final class JdbcClaim {
             (SELECT # AS range_number, id, version, ready_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
              FROM {tasks} t {byDueTime}
              WHERE cluster = {cluster} AND task = :task# AND signature_hash = {hash} AND ready_level = :level#
-               AND ready_at BETWEEN :first# AND :last# AND ready_at <= {now}
+               AND ready_at BETWEEN :first# AND :last# AND ready_at <= {nowMillis}
              ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at {direction} LIMIT :size)
             """.replace("{claimable}", claimable(":signature#", ":leftToOthers#"))
             .replace("{hash}", TaskTables.hash(":signature#"));
@@ -185,8 +185,8 @@ final class JdbcClaim {
      */
     static String claimable(String signature, String leftToOthersMillis) {
         return """
-                ready_at <= {now} AND {notOutdated} AND {decryptable} AND signature = %s
-                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {now} - %s)
+                ready_at <= {nowMillis} AND {notOutdated} AND {decryptable} AND signature = %s
+                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowMillis} - %s)
                 AND (predecessor IS NULL
                      OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
                 """.formatted(signature, leftToOthersMillis);

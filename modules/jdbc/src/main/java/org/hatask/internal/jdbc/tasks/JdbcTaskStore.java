@@ -40,6 +40,7 @@ import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.hatask.spi.StoreUnavailableException;
@@ -74,12 +75,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final String REGISTER =
-            "INSERT INTO {workers} (cluster, worker, lease_end) VALUES ({cluster}, :worker, {now} + :lease)";
+            "INSERT INTO {workers} (cluster, worker, lease_end) VALUES ({cluster}, :worker, {nowMillis} + :lease)";
     private static final String RENEW =
-            "UPDATE {workers} SET lease_end = {now} + :lease WHERE cluster = {cluster} AND worker = :worker";
+            "UPDATE {workers} SET lease_end = {nowMillis} + :lease WHERE cluster = {cluster} AND worker = :worker";
     private static final String RELEASE = "DELETE FROM {workers} WHERE cluster = {cluster} AND worker = :worker";
     private static final String EXPIRE =
-            "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {now} AND {now} <= :latest";
+            "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {nowMillis} AND {nowMillis} <= :latest";
     private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
 
     private static final String PAUSE = """
@@ -110,7 +111,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     private static final String SELECT_EXPIRED = """
             {first :atMost SELECT id, %s FROM {tasks} {index expires}
-             WHERE cluster = {cluster} AND outdated_at BETWEEN {earliest} AND {now} AND {filter {decryptable}}
+             WHERE cluster = {cluster} AND outdated_at BETWEEN {earliest} AND {nowMillis} AND {filter {decryptable}}
              ORDER BY {h2 cluster,} outdated_at}
             """.formatted(PAYLOAD_BYTES);
 
@@ -229,7 +230,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     private long databaseMillis() {
         return connections
-                .query("SELECT {databaseTime}", Map.of(), row -> row.getLong(1))
+                .query("SELECT {databaseTime} AS clock", Map.of(), row -> SqlTimes.require(row, "clock")
+                        .toEpochMilli())
                 .get(0);
     }
 

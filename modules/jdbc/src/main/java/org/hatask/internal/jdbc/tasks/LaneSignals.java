@@ -34,7 +34,7 @@ final class LaneSignals {
 
     /** The column {@code ready_at} is the time from which the signal can let a task start. */
     private static final String INSERT = """
-            INSERT INTO {signals} (cluster, lane, due_at, ready_at) VALUES ({cluster}, :lane, :dueAt, GREATEST({now}, :notBefore))
+            INSERT INTO {signals} (cluster, lane, due_at, ready_at) VALUES ({cluster}, :lane, :dueAt, GREATEST({nowMillis}, :notBefore))
             """;
 
     private static final String INSERT_WITH_ID =

@@ -5,13 +5,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -29,6 +25,7 @@ import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.Timetable;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,14 +69,9 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                     Stream.of("recent_runs", "arguments", "task_key", "encryption_key", "seal"))
             .toList();
 
-    /** The columns of a summary. MySQL's times are transferred as text in UTC, because its drivers may convert time zones. */
     static final String SUMMARY = PLAIN.stream()
-            .map(column -> (column.sqlType() == Types.TIMESTAMP ? "{mysql CAST(# AS CHAR) AS} #" : "#")
-                    .replace("#", column.name()))
+            .map(PlainColumn::name)
             .collect(Collectors.joining(", ", "task, id, version, recent_runs, encryption_key, seal, ", ""));
-
-    private static final DateTimeFormatter MYSQL_TIME =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private static PlainColumn text(String name, Function<Schedule, @Nullable Object> value) {
         return new PlainColumn(name, Types.VARCHAR, value);
@@ -108,10 +100,7 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
         Map<String, Object> values = parameters(schedule.key());
         values.put("version", schedule.version());
         for (PlainColumn column : PLAIN) {
-            Object value = column.value().apply(schedule);
-            values.put(
-                    column.name(),
-                    SqlSession.nullable(value instanceof Instant time ? parameter(time) : value, column.sqlType()));
+            values.put(column.name(), SqlSession.nullable(column.value().apply(schedule), column.sqlType()));
         }
         String row = location(schedule.key(), schedule.version() + 1);
         values.put(
@@ -127,10 +116,6 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
         values.put("seal", encryption.seal(row + plainValues(schedule), ""));
         values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
         return values;
-    }
-
-    Object parameter(Instant time) {
-        return database == Database.MYSQL ? MYSQL_TIME.format(time) : time.atOffset(ZoneOffset.UTC);
     }
 
     private static String location(Schedule.Key key, long version) {
@@ -214,13 +199,9 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                 : encryption.decrypt(keyId, location(readKey(row), row.getLong("version")) + boundTo, column, stored);
     }
 
-    private @Nullable Instant readTime(ResultSet row, String column) throws SQLException {
-        String text = row.getString(column);
-        if (text == null) {
-            return null;
-        }
-        return StoredTimes.normalize(Instant.from(
-                database == Database.MYSQL ? MYSQL_TIME.parse(text) : row.getObject(column, OffsetDateTime.class)));
+    private static @Nullable Instant readTime(ResultSet row, String column) throws SQLException {
+        Instant time = SqlTimes.read(row, column);
+        return time == null ? null : StoredTimes.normalize(time);
     }
 
     private static <T> List<T> readList(@Nullable String json, Class<T[]> type) {

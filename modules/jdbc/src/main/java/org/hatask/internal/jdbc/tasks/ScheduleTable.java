@@ -140,18 +140,9 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public List<Schedule> poll(Instant until, String afterRunId, int pageSize) {
-        Object earliest = columns().parameter(Instant.EPOCH);
         return select(
                 POLL,
-                Map.of(
-                        "earliest",
-                        earliest,
-                        "until",
-                        columns().parameter(until),
-                        "after",
-                        afterRunId,
-                        "atMost",
-                        pageSize),
+                Map.of("earliest", Instant.EPOCH, "until", until, "after", afterRunId, "atMost", pageSize),
                 false);
     }
 

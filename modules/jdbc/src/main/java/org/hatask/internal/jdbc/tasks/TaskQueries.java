@@ -94,14 +94,14 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                  ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at}) q
             """.formatted(TaskTables.hash(":signature"));
 
-    private static final String DUE = "AND ready_at <= {now}";
+    private static final String DUE = "AND ready_at <= {nowMillis}";
 
     /** Selects the numbers of waiting tasks and of due tasks in a queue. */
-    private static final String QUEUE_LENGTH = "SELECT COUNT(*), COUNT(CASE WHEN ready_at <= {now} THEN 1 END) "
+    private static final String QUEUE_LENGTH = "SELECT COUNT(*), COUNT(CASE WHEN ready_at <= {nowMillis} THEN 1 END) "
             + HEAD_OF_QUEUE.replace("{selected}", "ready_at");
 
     /** Selects for how many milliseconds the first task of a queue has been due. */
-    private static final String OLDEST_DUE = "SELECT {now} - MIN(GREATEST(ready_at, 0)) "
+    private static final String OLDEST_DUE = "SELECT {nowMillis} - MIN(GREATEST(ready_at, 0)) "
             + HEAD_OF_QUEUE.replace("{selected}", "ready_at, outdated_at").replace("{due}", DUE)
             + "WHERE {notOutdated} HAVING COUNT(*) > 0";
 
@@ -147,7 +147,8 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String NEXT_CLUSTER =
             "{first 1 SELECT cluster FROM {tasks} {index state} WHERE cluster >= :from AND state_group IS NOT NULL ORDER BY cluster}";
 
-    private static final String RUNNING_CLUSTERS = "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {now}";
+    private static final String RUNNING_CLUSTERS =
+            "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {nowMillis}";
 
     /**
      * Returns the parameters that select the names after this name. {@code from} is the smallest possible later name.

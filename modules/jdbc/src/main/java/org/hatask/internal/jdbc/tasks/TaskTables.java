@@ -84,8 +84,14 @@ final class TaskTables {
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),
-                        Map.entry("now", now),
-                        Map.entry("databaseTime", database.nowExpression()),
+                        Map.entry("nowMillis", now),
+                        Map.entry(
+                                "now",
+                                clockOffset.isZero()
+                                        ? database.currentTime()
+                                        : database.plusMillis(
+                                                database.currentTime(), Long.toString(clockOffset.toMillis()))),
+                        Map.entry("databaseTime", database.currentTime()),
                         Map.entry("earliest", "-" + Long.MAX_VALUE),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                         Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
@@ -94,7 +100,7 @@ final class TaskTables {
                                 encrypted.condition(EncryptedColumns.ARGUMENTS_KEY, EncryptedColumns.UPDATE_KEY)),
                         Map.entry("decryptableDetails", encrypted.condition(EncryptedColumns.DETAILS_KEY)),
                         Map.entry("decryptableSchedule", encrypted.condition("encryption_key")),
-                        Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {now})")));
+                        Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {nowMillis})")));
     }
 
     /** Returns the expression that computes the generated column {@code signature_hash} of a signature. */
