@@ -215,8 +215,12 @@ class TaskRecordTest {
         assertThat(asked.cancelRequested()).isTrue();
         assertThat(Transitions.markLost(asked, LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
         assertThat(Transitions.release(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
-        assertThat(Transitions.markFailed(asked, LATER, THREW, Duration.ZERO).state())
-                .isEqualTo(TaskState.FAILED);
+        for (TaskFailure.Kind kind : TaskFailure.Kind.values()) {
+            TaskRecord threw = Transitions.markFailed(asked, LATER, new TaskFailure(kind, "no", null), Duration.ZERO);
+            assertThat(threw.state()).isEqualTo(TaskState.CANCELLED);
+            assertThat(FailureHandlers.isNewFailure(asked, threw)).isFalse();
+            assertThat(HaltedKeys.halts(threw)).isFalse();
+        }
         assertThat(Transitions.markCancelled(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
         assertThat(Transitions.markSucceeded(asked, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
     }
