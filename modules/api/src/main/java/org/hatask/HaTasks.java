@@ -130,7 +130,8 @@ public interface HaTasks {
 
     /**
      * Cancels a task. A waiting task never starts, and a running attempt is interrupted within about a second. The cancellation takes
-     * effect immediately, even in a transaction that is later rolled back.
+     * effect immediately, even in a transaction that is later rolled back. If the attempt then throws or times out, the task is still
+     * {@link TaskState#CANCELLED}.
      *
      * <p>A {@link TaskState#FAILED} task can be cancelled until its failure is dismissed. The status then no longer reports the failure,
      * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.

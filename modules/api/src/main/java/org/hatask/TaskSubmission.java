@@ -55,8 +55,9 @@ public interface TaskSubmission {
      *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
      *       submission, and a new set of attempts. All its futures receive the result of the new arguments.
      *   <li>If the task is running, one successor is stored, which starts after the running attempt. Later submissions replace that
-     *       successor. If the running attempt fails and is not repeated before the successor starts, the earlier task is cancelled.
-     *   <li>If there is no such task or the task has finished, a new task is stored.
+     *       successor. The earlier task gets no further attempt, and is cancelled instead.
+     *   <li>If there is no such task or the task has finished, a new task is stored. If an operator retries the earlier task
+     *       afterwards, that task is cancelled.
      * </ul>
      *
      * @return this submission

@@ -254,15 +254,20 @@ class LimitedTasksTest {
     @Test
     void anOperatorsRetryDoesNotRunReplacedArguments() {
         gate("broken");
-        DurableTask old = tasks.prepare("flow.export", "broken").idempotencyKey("price").submit();
+        DurableTask old =
+                tasks.prepare("flow.export", "broken").idempotencyKey("price").submit();
         awaitStarts("broken");
-        DurableTask latest = tasks.prepare("flow.export", "new").idempotencyKey("price").replaceWaiting().submit();
+        DurableTask latest = tasks.prepare("flow.export", "new")
+                .idempotencyKey("price")
+                .replaceWaiting()
+                .submit();
         gate("broken").complete(null);
         awaitSuccess(List.of(latest));
 
         operator.retry(old.id());
 
-        await().atMost(LONG).until(() -> tasks.find(old.id()).orElseThrow().state().isFinal());
+        await().atMost(LONG)
+                .until(() -> tasks.find(old.id()).orElseThrow().state().isFinal());
         assertThat(STARTS).containsExactly("broken", "new");
         assertThat(tasks.find(old.id())).map(DurableTask::state).contains(TaskState.CANCELLED);
     }
@@ -277,7 +282,8 @@ class LimitedTasksTest {
         assertThat(tasks.cancel(cancelled.id())).isTrue();
         gate("broken").complete(null);
 
-        await().atMost(LONG).until(() -> tasks.find(cancelled.id()).orElseThrow().state().isFinal());
+        await().atMost(LONG)
+                .until(() -> tasks.find(cancelled.id()).orElseThrow().state().isFinal());
         assertThat(tasks.find(cancelled.id())).map(DurableTask::state).contains(TaskState.CANCELLED);
         awaitSuccess(List.of(next));
     }

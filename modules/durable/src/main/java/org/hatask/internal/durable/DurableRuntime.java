@@ -99,7 +99,7 @@ final class DurableRuntime {
                         ? batches.restart(after)
                         : reservedHandlers.replace(before, after);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
-        Successors successors = new Successors(reservedStore, settings.pollInterval());
+        Successors successors = new Successors(reservedStore);
         CancellingBatches cancelling = new CancellingBatches(reservedStore, System::nanoTime);
         worker = new TaskWorker(
                 reservedStore,
@@ -109,13 +109,12 @@ final class DurableRuntime {
                 dependencies,
                 limits,
                 task -> {
-                    if (cancelling.contains(task.id())) {
+                    if (cancelling.contains(task.id()) || successors.isReplaced(task)) {
                         return record -> Transitions.skipRun(record, store.now());
                     }
-                    return task.flow().predecessor() != null
-                            ? successors.replacementStep(task)
-                            : Optional.ofNullable(batches.replacementStep(task))
-                                    .orElseGet(() -> schedules.replacementStep(task));
+                    successors.cancelPredecessor(task);
+                    return Optional.ofNullable(batches.replacementStep(task))
+                            .orElseGet(() -> schedules.replacementStep(task));
                 },
                 batches::readResult,
                 System::nanoTime,

@@ -58,7 +58,7 @@ public final class Transitions {
     }
 
     /**
-     * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED. Called by the worker.
+     * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED, or CANCELLED if cancellation was requested. Called by the worker.
      *
      * @param retryDelay the delay before the next attempt; null if the failure is not to be retried
      */
@@ -71,8 +71,13 @@ public final class Transitions {
             draft.finishAttempt(now, attemptEnd, failure.message());
             draft.failure = failure;
             draft.failures = task.failures() + 1;
-            boolean retries = retryDelay != null && draft.failures < task.maxAttempts() && !task.cancelRequested();
-            draft.endClaim(retries ? TaskState.RETRY_WAIT : TaskState.FAILED, retries ? now.plus(retryDelay) : now);
+            if (task.cancelRequested()) {
+                draft.endClaim(TaskState.CANCELLED, now);
+            } else if (retryDelay != null && draft.failures < task.maxAttempts()) {
+                draft.endClaim(TaskState.RETRY_WAIT, now.plus(retryDelay));
+            } else {
+                draft.endClaim(TaskState.FAILED, now);
+            }
         });
     }
 

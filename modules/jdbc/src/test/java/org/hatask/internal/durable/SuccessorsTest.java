@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
-import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Lease;
-import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.junit.jupiter.api.Test;
@@ -15,48 +14,53 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class SuccessorsTest {
 
-    private static final Lease LEASE = new Lease("w.1", "n1");
-
     @RegisterExtension
     private final H2Stores stores = new H2Stores();
 
     private final TaskStore store = stores.open();
-    private final Successors successors = new Successors(store, Duration.ofMinutes(1));
+    private final Successors successors = new Successors(store);
 
-    private TaskRecord submit(String id, String predecessor) {
-        return store.submit(List.of(TaskRecord.submitted(
-                                id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
-                        .withFlow(new TaskFlow(null, 0, false, predecessor))))
-                .get(0);
+    private void submit(String id) {
+        store.replaceWaiting(
+                TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "n1", "key", Duration.ZERO, null, 1));
+    }
+
+    private TaskRecord change(String id, UnaryOperator<TaskRecord> rule) {
+        store.replace(List.of(rule.apply(find(id))));
+        return find(id);
+    }
+
+    private TaskRecord find(String id) {
+        return store.find(List.of(id)).get(0);
+    }
+
+    private TaskRecord claim(String id) {
+        return change(id, task -> task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
     }
 
     @Test
-    void allWaitingPredecessorsAreCancelled() {
-        submit("first", null);
-        submit("second", "first");
-
-        assertThat(successors.replacementStep(
-                        submit("third", "second").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)))
-                .isNull();
-
-        assertThat(store.find(List.of("first", "second")))
-                .extracting(TaskRecord::state)
-                .containsOnly(TaskState.CANCELLED);
-    }
-
-    @Test
-    void aSuccessorWaitsIfAnEarlierTaskWasClaimedAgain() {
-        store.replace(List.of(submit("first", null).claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)));
-        submit("second", "first");
-        TaskRecord third = submit("third", "second").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN);
-
-        // The second call finds the direct predecessor already cancelled.
-        for (int i = 0; i < 2; i++) {
-            TaskRecord released = successors.replacementStep(third).apply(third);
-
-            assertThat(released.state()).isEqualTo(TaskState.PENDING);
-            assertThat(released.dueAt()).isAfter(store.now());
+    void onlyTheLastOfSeveralReleasedTasksStarts() {
+        List<String> ids = List.of("first", "second", "third");
+        for (String id : ids) {
+            submit(id);
+            claim(id);
         }
-        assertThat(store.find(List.of("first")).get(0).state()).isEqualTo(TaskState.RUNNING);
+        ids.forEach(id -> change(id, task -> Transitions.release(task, store.now())));
+
+        assertThat(ids).map(this::claim).map(successors::isReplaced).containsExactly(true, true, false);
+    }
+
+    @Test
+    void aRetriedTaskStaysReplacedAfterItsSuccessorWasDeleted() {
+        submit("first");
+        change("first", task -> Transitions.markExpired(task, store.now()));
+        submit("second");
+        change("second", task -> Transitions.cancel(task, store.now()));
+        assertThat(store.prune(store.now().plusSeconds(60), 10)).isOne();
+
+        change("first", Transitions::dismissFailure);
+        change("first", task -> Transitions.retry(task, store.now().plusMillis(1)));
+
+        assertThat(successors.isReplaced(claim("first"))).isTrue();
     }
 }
