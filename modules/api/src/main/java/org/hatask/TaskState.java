@@ -2,6 +2,9 @@ package org.hatask;
 
 /** Lists the states of a durable task. A task normally moves from {@link #PENDING} through {@link #RUNNING} to {@link #SUCCEEDED}. */
 public enum TaskState {
+
+    /** The task belongs to a batch, which has not released the task yet. A staged task cannot be cancelled on its own. */
+    STAGED,
     /** The task is stored and waits for its due time, or for a suitable node. */
     PENDING,
     /** A node has claimed the task. The method is running or is about to be called. */
@@ -30,6 +33,6 @@ public enum TaskState {
 
     /** Returns whether the task proceeds without an operator, which is the case unless the state is final or {@link #PARKED}. */
     public boolean isOpen() {
-        return this == PENDING || this == RUNNING || this == RETRY_WAIT;
+        return this == STAGED || this == PENDING || this == RUNNING || this == RETRY_WAIT;
     }
 }

@@ -338,7 +338,10 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     public boolean allows(BulkChange.Action action, TaskRecord task) {
         return switch (action) {
             case RETRY -> task.state() == TaskState.FAILED || task.state() == TaskState.PARKED;
-            case CANCEL -> task.state().isFinal() ? task.failedAt() != null : !task.cancelRequested();
+            case CANCEL ->
+                task.state().isFinal()
+                        ? task.failedAt() != null
+                        : task.state() != TaskState.STAGED && !task.cancelRequested();
             case DISMISS -> task.failedAt() != null && !haltsKey(task);
         };
     }

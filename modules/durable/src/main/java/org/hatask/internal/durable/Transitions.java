@@ -187,6 +187,9 @@ public final class Transitions {
      * so does a FAILED task whose failure is unresolved.
      */
     public static TaskRecord cancel(TaskRecord task, Instant now) {
+        if (task.state() == TaskState.STAGED) {
+            throw new IllegalTransitionException("Task " + task + " is not released by its batch yet");
+        }
         if (task.state().isFinal() && (task.state() != TaskState.FAILED || task.failedAt() == null)) {
             throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
         }

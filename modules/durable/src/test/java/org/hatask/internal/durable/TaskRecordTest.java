@@ -45,6 +45,7 @@ class TaskRecordTest {
 
     private static Map<TaskState, TaskRecord> oneOfEach() {
         Map<TaskState, TaskRecord> records = new EnumMap<>(TaskState.class);
+        records.put(TaskState.STAGED, pending(2).edit(draft -> draft.state = TaskState.STAGED));
         records.put(TaskState.PENDING, pending(2));
         records.put(TaskState.RUNNING, running(2));
         records.put(TaskState.RETRY_WAIT, Transitions.markFailed(running(2), NOW, THREW, Duration.ofSeconds(1)));

@@ -36,6 +36,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failure          CLOB,
     schedule_id      VARCHAR,
     scheduled_for    BIGINT,
+    batch_id         VARCHAR,
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    VARCHAR,
     update_key       VARCHAR,
     worker           VARCHAR,
@@ -53,7 +56,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     state_group      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END)
 );
 CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_level, ready_at);
@@ -65,6 +68,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
 CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, lane, due_at, place);
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place);
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
@@ -105,6 +109,9 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failure          CLOB,
     schedule_id      VARCHAR,
     scheduled_for    BIGINT,
+    batch_id         VARCHAR,
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    VARCHAR,
     update_key       VARCHAR,
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
@@ -118,6 +125,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
 CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since);
 CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place);
 CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index);
 CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at);
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 

@@ -38,6 +38,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failure          LONGTEXT,
     schedule_id      VARCHAR(150),
     scheduled_for    BIGINT,
+    batch_id         VARCHAR(100),
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
@@ -55,7 +58,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
         WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED,
     INDEX ha_task_ready (cluster, task, signature_hash, ready_level, ready_at),
     INDEX ha_task_expires (cluster, outdated_at),
@@ -64,6 +67,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_in_lane (cluster, lane, due_at, place),
     INDEX ha_task_order (cluster, key_hash, task, open_place),
     INDEX ha_task_failed (cluster, failed_task, failed_at),
+    INDEX ha_task_in_batch (batch_id, batch_index),
     INDEX ha_task_by_key (cluster, key_hash, task, state_group, submitted_at, id),
     INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
@@ -105,6 +109,9 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failure          LONGTEXT,
     schedule_id      VARCHAR(150),
     scheduled_for    BIGINT,
+    batch_id         VARCHAR(100),
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
@@ -117,6 +124,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     INDEX ha_task_history_ended (cluster, retained_since),
     INDEX ha_task_history_order (cluster, key_hash, task, open_place),
     INDEX ha_task_history_failed (cluster, failed_task, failed_at),
+    INDEX ha_task_history_in_batch (batch_id, batch_index),
     INDEX ha_task_history_by_key (cluster, key_hash, task, state_group, submitted_at, id),
     INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;

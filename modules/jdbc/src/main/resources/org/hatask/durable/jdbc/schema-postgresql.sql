@@ -38,6 +38,9 @@ CREATE TABLE IF NOT EXISTS ha_task (
     failure          TEXT,
     schedule_id      TEXT COLLATE "C",
     scheduled_for    BIGINT,
+    batch_id         TEXT COLLATE "C",
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    TEXT,
     update_key       TEXT,
     worker           TEXT COLLATE "C",
@@ -55,7 +58,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
+        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
         ELSE 'UNKNOWN' END) STORED
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
@@ -68,6 +71,7 @@ CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, op
 -- Finds the tasks of a key for operators. COALESCE and the last condition keep the planner from confusing this index with the others.
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, COALESCE(state_group, ''), submitted_at, id)
     WHERE key_hash IS NOT NULL AND submitted_at >= 0;
+CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index) WHERE batch_id IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 -- The condition is always true and keeps the planner from choosing this index for a claim when statistics are stale.
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
@@ -109,6 +113,9 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     failure          TEXT,
     schedule_id      TEXT COLLATE "C",
     scheduled_for    BIGINT,
+    batch_id         TEXT COLLATE "C",
+    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     arguments_key    TEXT,
     update_key       TEXT,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
@@ -124,6 +131,7 @@ CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, re
 CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, COALESCE(state_group, ''), submitted_at, id)
     WHERE key_hash IS NOT NULL AND submitted_at >= 0;
+CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index) WHERE batch_id IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
     WHERE state_group IS NOT NULL;

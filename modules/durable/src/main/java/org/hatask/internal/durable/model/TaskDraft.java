@@ -36,6 +36,7 @@ public final class TaskDraft {
     public @Nullable Instant endedAt;
     public @Nullable Instant failedAt;
     public @Nullable ScheduledRun schedule;
+    public @Nullable BatchMember batch;
     public TaskFlow flow = TaskFlow.NONE;
     public @Nullable String onFailure;
 
@@ -68,6 +69,7 @@ public final class TaskDraft {
         endedAt = record.endedAt();
         failedAt = record.failedAt();
         schedule = record.schedule();
+        batch = record.batch();
         flow = record.flow();
         onFailure = record.onFailure();
     }
@@ -133,6 +135,7 @@ public final class TaskDraft {
                 endedAt,
                 failedAt,
                 schedule,
+                batch,
                 flow,
                 onFailure);
     }

@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  *     succeeded, or an operator dismissed the failure. While this time is set, the failure is <em>unresolved</em>: the
  *     cluster status reports it, and retention does not delete the task
  * @param schedule the schedule that has submitted the task; null for any other task
+ * @param batch the batch in which the task is a child or the {@code then} task, or null
  * @param flow the key and the priority
  * @param onFailure an opaque line of text that describes the failure handler, for nodes that do not declare the handler; null if the
  *     task has none
@@ -79,6 +80,7 @@ public record TaskRecord(
         @Nullable Instant endedAt,
         @Nullable Instant failedAt,
         @Nullable ScheduledRun schedule,
+        @Nullable BatchMember batch,
         TaskFlow flow,
         @Nullable String onFailure) {
 
@@ -113,6 +115,7 @@ public record TaskRecord(
         progress = progress == null ? null : StoredValues.oneLine(progress);
         check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
         check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
+        check(batch == null || !batch.provisional() || state == TaskState.STAGED, "it is provisional but not STAGED");
         check(state.isFinal() == (endedAt != null), "its end time does not match its state");
     }
 

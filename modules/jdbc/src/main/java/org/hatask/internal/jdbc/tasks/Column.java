@@ -52,6 +52,16 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                     task -> task.schedule() == null
                             ? null
                             : millis(task.schedule().scheduledFor())),
+            text("batch_id", task -> task.batch() == null ? null : task.batch().batchId()),
+            number(
+                    "batch_index",
+                    task -> task.batch() == null || task.batch().index() == null
+                            ? null
+                            : Long.valueOf(task.batch().index())),
+            new Column(
+                    "provisional",
+                    ColumnType.FLAG,
+                    task -> task.batch() == null ? null : task.batch().provisional()),
             text("arguments", TaskRecord::arguments),
             text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
 

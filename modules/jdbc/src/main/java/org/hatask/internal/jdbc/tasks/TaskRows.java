@@ -15,6 +15,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskAttempt;
@@ -190,6 +191,7 @@ final class TaskRows {
                 time(row, "ended_at"),
                 time(row, "failed_at"),
                 schedule(row),
+                batch(row),
                 new TaskFlow(
                         KeyText.read(encryptedColumns.read(row, KeyText.COLUMN, withPayloads)),
                         row.getInt("priority"),
@@ -223,6 +225,19 @@ final class TaskRows {
                                 .findFirst()
                                 .filter(attempt -> attempt.end() == null && attempt.error() == null),
                         "its running attempt");
+    }
+
+    static @Nullable BatchMember batch(ResultSet row) throws SQLException {
+        String id = row.getString("batch_id");
+        return id == null
+                ? null
+                : new BatchMember(id, row.getObject("batch_index", Integer.class), row.getBoolean("provisional"));
+    }
+
+    private static @Nullable Lease lease(ResultSet row) throws SQLException {
+        String worker = row.getString("worker");
+        String node = row.getString("node_id");
+        return worker == null || node == null ? null : new Lease(worker, node);
     }
 
     private static @Nullable Instant time(ResultSet row, String column) throws SQLException {

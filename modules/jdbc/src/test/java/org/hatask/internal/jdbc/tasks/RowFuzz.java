@@ -153,6 +153,7 @@ class RowFuzz {
 
     private static List<UnaryOperator<TaskRecord>> steps(TaskState state) {
         return switch (state) {
+            case STAGED -> List.of();
             case PENDING, RETRY_WAIT ->
                 List.of(
                         task -> task.claimedBy(LEASE, NOW, 0, NodeLoss.RERUN),
