@@ -45,6 +45,14 @@ class EncryptedTasksTest {
 
     static class Bank {
 
+        @HaTask(delivery = Delivery.DURABLE, onFailure = "bank.refund")
+        public void charge(String account) {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void refund(FailedTask failed) {
+            PAID.add("refund " + failed.arguments());
+        }
+
         @HaTask(delivery = Delivery.DURABLE)
         public void pay(String account) {
             TaskContext.current().progress("paying " + account);
@@ -94,6 +102,40 @@ class EncryptedTasksTest {
         assertThat(tasks.list("bank.pay", Set.of(TaskState.FAILED), 10).toString())
                 .contains("Account " + SECRET);
         assertThat(tables()).contains(id).doesNotContain(SECRET);
+    }
+
+    private static String submitForTomorrow(HaTasks tasks, String task) {
+        return tasks.prepare(task, SECRET).startAfter(Duration.ofDays(1)).submit().id();
+    }
+
+    @Test
+    void aWriterOfTheTableCannotRunAFailureHandler() {
+        HaTasks tasks = start(ENCRYPT);
+        submitForTomorrow(tasks, "bank.charge");
+        String refund = jdbc.queryForObject("SELECT on_failure FROM ha_task", String.class);
+        String id = submitForTomorrow(tasks, "bank.pay");
+
+        jdbc.update("UPDATE ha_task SET on_failure = ?, expires_at = submitted_at WHERE id = ?", refund, id);
+
+        await().until(() -> jdbc.queryForList("SELECT id FROM ha_task WHERE state = 'PENDING' AND id = ?", id).isEmpty());
+        assertThat(tasks.list("bank.refund", Set.of(TaskState.values()), 10)).isEmpty();
+        assertThat(PAID).isEmpty();
+    }
+
+    @Test
+    void aWriterOfTheTableCannotReportSuccess() {
+        HaTasks tasks = start(ENCRYPT);
+        String awaited = submitForTomorrow(tasks, "bank.pay");
+        String found = submitForTomorrow(tasks, "bank.pay");
+        submitForTomorrow(tasks, "bank.pay");
+
+        jdbc.update("UPDATE ha_task SET state = 'SUCCEEDED', ended_at = submitted_at");
+
+        assertThatException()
+                .isThrownBy(() -> tasks.result(awaited, Void.class).get(60, TimeUnit.SECONDS))
+                .withMessageContaining(awaited);
+        assertThat(tasks.find(found)).isEmpty();
+        assertThat(tasks.list("bank.pay", Set.of(TaskState.SUCCEEDED), 10)).isEmpty();
     }
 
     @Test

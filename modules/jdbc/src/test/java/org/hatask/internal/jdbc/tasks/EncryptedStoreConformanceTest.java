@@ -386,6 +386,20 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     }
 
     @Nested
+    class TamperingTest extends TamperingConformanceTest {
+
+        @Override
+        JdbcTemplate jdbc() {
+            return jdbc;
+        }
+
+        @Override
+        TaskStore store() {
+            return store;
+        }
+    }
+
+    @Nested
     class ScheduleTableTest extends ScheduleTableConformanceTest {
 
         @Override
