@@ -105,7 +105,10 @@ class EncryptedTasksTest {
     }
 
     private static String submitForTomorrow(HaTasks tasks, String task) {
-        return tasks.prepare(task, SECRET).startAfter(Duration.ofDays(1)).submit().id();
+        return tasks.prepare(task, SECRET)
+                .startAfter(Duration.ofDays(1))
+                .submit()
+                .id();
     }
 
     @Test
@@ -117,7 +120,8 @@ class EncryptedTasksTest {
 
         jdbc.update("UPDATE ha_task SET on_failure = ?, expires_at = submitted_at WHERE id = ?", refund, id);
 
-        await().until(() -> jdbc.queryForList("SELECT id FROM ha_task WHERE state = 'PENDING' AND id = ?", id).isEmpty());
+        await().until(() -> jdbc.queryForList("SELECT id FROM ha_task WHERE state = 'PENDING' AND id = ?", id)
+                .isEmpty());
         assertThat(tasks.list("bank.refund", Set.of(TaskState.values()), 10)).isEmpty();
         assertThat(PAID).isEmpty();
     }
@@ -159,7 +163,7 @@ class EncryptedTasksTest {
         await().untilAsserted(() -> assertThat(tables()).doesNotContain(SECRET));
         nodes.stop("n1");
 
-        String oldId = jdbc.queryForObject("SELECT DISTINCT arguments_key FROM ha_task", String.class);
+        String oldId = jdbc.queryForObject("SELECT DISTINCT encryption_key FROM ha_task", String.class);
         start(ENCRYPT, NEW_KEY, TestNodes.KEY.replace("security.key", "security.accepted-keys"));
         await().untilAsserted(() -> assertThat(tables()).doesNotContain(oldId));
         nodes.stop("n1");

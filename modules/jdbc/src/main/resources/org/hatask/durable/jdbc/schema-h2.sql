@@ -39,8 +39,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     batch_id         VARCHAR,
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    VARCHAR,
-    update_key       VARCHAR,
+    encryption_key   VARCHAR,
     worker           VARCHAR,
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  VARCHAR,
@@ -112,8 +111,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     batch_id         VARCHAR,
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    VARCHAR,
-    update_key       VARCHAR,
+    encryption_key   VARCHAR,
     failed_task      VARCHAR GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
     retained_since   BIGINT GENERATED ALWAYS AS (CASE
@@ -258,7 +256,7 @@ CREATE TABLE IF NOT EXISTS ha_task_batch (
     created_at       BIGINT NOT NULL,
     check_at         BIGINT NOT NULL,
     details          CLOB NOT NULL,
-    details_key      VARCHAR
+    encryption_key   VARCHAR
 );
 CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at);
 CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at DESC, id DESC);
@@ -270,7 +268,7 @@ CREATE TABLE IF NOT EXISTS ha_task_chunk (
     id               VARCHAR NOT NULL PRIMARY KEY,
     version          BIGINT NOT NULL,
     details          CLOB NOT NULL,
-    details_key      VARCHAR
+    encryption_key   VARCHAR
 );
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.

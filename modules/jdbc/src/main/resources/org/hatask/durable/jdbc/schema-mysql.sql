@@ -41,8 +41,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     batch_id         VARCHAR(100),
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     worker           VARCHAR(255),
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
@@ -112,8 +111,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     batch_id         VARCHAR(100),
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    update_key       VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE
@@ -259,7 +257,7 @@ CREATE TABLE IF NOT EXISTS ha_task_batch (
     created_at       BIGINT NOT NULL,
     check_at         BIGINT NOT NULL,
     details          LONGTEXT NOT NULL,
-    details_key      VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     INDEX ha_task_batch_due (cluster, check_at),
     INDEX ha_task_batch_state (cluster, state, created_at, id),
     INDEX ha_task_batch_owner (cluster, owner)
@@ -271,7 +269,7 @@ CREATE TABLE IF NOT EXISTS ha_task_chunk (
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
     version          BIGINT NOT NULL,
     details          LONGTEXT NOT NULL,
-    details_key      VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.

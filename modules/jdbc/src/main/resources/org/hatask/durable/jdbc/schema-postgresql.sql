@@ -41,8 +41,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     batch_id         TEXT COLLATE "C",
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    TEXT,
-    update_key       TEXT,
+    encryption_key   TEXT,
     worker           TEXT COLLATE "C",
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
@@ -116,8 +115,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     batch_id         TEXT COLLATE "C",
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    arguments_key    TEXT,
-    update_key       TEXT,
+    encryption_key   TEXT,
     failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
         WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
     retained_since   BIGINT GENERATED ALWAYS AS (CASE
@@ -265,7 +263,7 @@ CREATE TABLE IF NOT EXISTS ha_task_batch (
     created_at       BIGINT NOT NULL,
     check_at         BIGINT NOT NULL,
     details          TEXT NOT NULL,
-    details_key      TEXT
+    encryption_key   TEXT
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at) WHERE check_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at, id) WHERE state IS NOT NULL;
@@ -277,7 +275,7 @@ CREATE TABLE IF NOT EXISTS ha_task_chunk (
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     version          BIGINT NOT NULL,
     details          TEXT NOT NULL,
-    details_key      TEXT
+    encryption_key   TEXT
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.

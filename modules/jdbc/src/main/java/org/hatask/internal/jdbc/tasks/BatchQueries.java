@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -31,11 +32,10 @@ record BatchQueries(TaskStoreConnections connections, CorruptRowQuarantine quara
     /** How often a page is selected again because some of its batches were corrupt or have changed. */
     private static final int MAX_ATTEMPTS = 10;
 
-    private static final String READABLE =
-            "state NOT LIKE '" + TaskRows.QUARANTINE_PREFIX + "%' AND {decryptableDetails}";
+    private static final String READABLE = "state NOT LIKE '" + TaskRows.QUARANTINE_PREFIX + "%' AND {decryptable}";
 
     private static final String FIND = """
-            SELECT id, version, state, owner, created_at, check_at, details, details_key FROM {batches}
+            SELECT id, version, state, owner, created_at, check_at, details, encryption_key FROM {batches}
             WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} AND {filter %s}
             """.formatted(READABLE);
 
@@ -47,14 +47,14 @@ record BatchQueries(TaskStoreConnections connections, CorruptRowQuarantine quara
     /** A batch that no node can read is never checked, and so becomes one of the first in the index. */
     private static final String COUNT_UNREADABLE = """
             SELECT COUNT(*) FROM (
-                {first :atMost SELECT state, details_key FROM {batches} {index batch_due}
+                {first :atMost SELECT state, encryption_key FROM {batches} {index batch_due}
                  WHERE cluster = {cluster} AND check_at <= {nowMillis} ORDER BY {h2 cluster,} check_at}) b
             WHERE NOT (%s)
             """.formatted(READABLE);
 
     private static final String NEWEST_IN_STATE = """
             ({first :atMost SELECT id, created_at FROM {batches} {index batch_state}
-              WHERE cluster = {cluster} AND state = '%s' %s AND {filter {decryptableDetails}}
+              WHERE cluster = {cluster} AND state = '%s' %s AND {filter {decryptable}}
               ORDER BY {h2 cluster, state,} created_at DESC, id DESC})
             """;
 
@@ -112,7 +112,7 @@ record BatchQueries(TaskStoreConnections connections, CorruptRowQuarantine quara
                 row.getString("owner"),
                 Instant.ofEpochMilli(row.getLong("created_at")),
                 Instant.ofEpochMilli(row.getLong("check_at")),
-                connections.encryptedColumns().readDetails(row));
+                Objects.requireNonNull(connections.encryptedColumns().open(row.getString("id"), "details", row)));
     }
 
     private static Optional<BatchState> state(String name) {

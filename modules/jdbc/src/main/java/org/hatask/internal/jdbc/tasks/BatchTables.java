@@ -5,6 +5,7 @@ import java.sql.Types;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
@@ -25,26 +26,26 @@ record BatchTables(TaskStoreConnections connections, TaskUpdates updates) {
     private static final Logger log = LoggerFactory.getLogger(BatchTables.class);
 
     private static final String INSERT = """
-            INSERT INTO {batches} (cluster, id, version, state, owner, created_at, check_at, details, details_key)
+            INSERT INTO {batches} (cluster, id, version, state, owner, created_at, check_at, details, encryption_key)
             VALUES ({cluster}, :id, 1, :state, :owner, :createdAt, :checkAt, :details, :key)
             {postgresql ON CONFLICT (id) DO NOTHING}
             """;
 
     private static final String UPDATE = """
             UPDATE {batches}
-            SET version = version + 1, state = :state, owner = :owner, check_at = :checkAt, details = :details, details_key = :key
+            SET version = version + 1, state = :state, owner = :owner, check_at = :checkAt, details = :details, encryption_key = :key
             WHERE id = :id AND version = :version
             """;
 
     private static final String DELETE = "DELETE FROM {batches} WHERE id = :id AND version = :version";
 
     private static final String INSERT_CHUNK =
-            "INSERT INTO {chunks} (cluster, id, version, details, details_key) VALUES ({cluster}, :id, :version, :details, :key)";
+            "INSERT INTO {chunks} (cluster, id, version, details, encryption_key) VALUES ({cluster}, :id, :version, :details, :key)";
 
     private static final String DELETE_CHUNK = "DELETE FROM {chunks} WHERE id = :id";
 
     private static final String SELECT_CHUNK =
-            "SELECT id, details, details_key FROM {chunks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
+            "SELECT id, details, encryption_key FROM {chunks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
 
     /** Returns false, and writes nothing, if the stored batch has another version. */
     boolean change(BatchChange change) {
@@ -101,8 +102,9 @@ record BatchTables(TaskStoreConnections connections, TaskUpdates updates) {
     }
 
     private Map<String, Object> values(String id, long version, String details) {
-        Map<String, Object> values =
-                new HashMap<>(connections.encryptedColumns().writeDetails(id, details));
+        Map<String, Object> values = new HashMap<>();
+        values.put("details", connections.encryptedColumns().seal(id, "details", details));
+        values.put("key", SqlSession.nullable(connections.encryptedColumns().keyForWriting(), Types.VARCHAR));
         values.putAll(Map.of("id", id, "version", version));
         return values;
     }
@@ -127,7 +129,7 @@ record BatchTables(TaskStoreConnections connections, TaskUpdates updates) {
         String table = connections.settings().table() + "_chunk";
         try {
             return connections.queryOne(SELECT_CHUNK, Map.of("id", id), row -> {
-                if (!columns.accepts(row.getString(EncryptedColumns.DETAILS_KEY))) {
+                if (!columns.accepts(row.getString(EncryptedColumns.KEY_ID))) {
                     throw new TaskStoreException(
                             "The row " + id + " in the table " + table
                                     + " is unencrypted, or encrypted with a key that this node"
@@ -135,7 +137,7 @@ record BatchTables(TaskStoreConnections connections, TaskUpdates updates) {
                                     + " ha.security.accepted-keys, or set ha.task-store.accept-unencrypted=true.",
                             null);
                 }
-                return columns.readDetails(row);
+                return Objects.requireNonNull(columns.open(id, "details", row));
             });
         } catch (IllegalArgumentException e) {
             log.error(

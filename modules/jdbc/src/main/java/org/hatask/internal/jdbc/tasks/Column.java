@@ -1,7 +1,10 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -11,11 +14,13 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,10 +34,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     /** The column of the {@linkplain LaneSignals position}. A record has no position, so {@link TaskInsertion} supplies the value. */
     static final String POSITION = "place";
 
-    /**
-     * The columns that only a submission writes. Here and in the updated columns, the id of the encryption key is null,
-     * because {@link EncryptedColumns#write} supplies it.
-     */
+    /** The columns that only a submission writes. */
     private static final List<Column> INSERT_ONLY_COLUMNS = List.of(
             text("id", TaskRecord::id),
             text("task", TaskRecord::task),
@@ -40,7 +42,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
             text("key_hash", task -> KeyHash.of(task.flow())),
-            text(KeyText.COLUMN, task -> KeyText.write(task.flow().key())),
             new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
             number(POSITION, task -> null),
             text("predecessor", task -> task.flow().predecessor()),
@@ -61,9 +62,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             new Column(
                     "provisional",
                     ColumnType.FLAG,
-                    task -> task.batch() == null ? null : task.batch().provisional()),
-            text("arguments", TaskRecord::arguments),
-            text(EncryptedColumns.ARGUMENTS_KEY, task -> null));
+                    task -> task.batch() == null ? null : task.batch().provisional()));
 
     /** The columns that every update writes. Writing a task increments its version. */
     static final List<Column> UPDATED_COLUMNS = List.of(
@@ -88,11 +87,13 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                     task -> task.endedAttempts().isEmpty()
                             ? TaskRows.NO_ATTEMPTS
                             : TaskJson.writeAttempts(task.endedAttempts())),
+            text("arguments", TaskRecord::arguments),
+            text("task_key", task -> task.flow().key()),
+            text(EncryptedColumns.KEY_ID, task -> null),
             text("progress", TaskRecord::progress),
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text(EncryptedColumns.UPDATE_KEY, task -> null),
             text("lane", LaneTables::laneColumn),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
             text("running_attempt", Column::runningAttempt));
@@ -103,6 +104,33 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
             .filter(column -> !List.of("lane", "worker", "running_attempt").contains(column.name))
+            .toList();
+
+    /** The columns that hold the application's data. */
+    static final List<String> ENCRYPTED =
+            List.of("arguments", "task_key", "attempts", "progress", "checkpoint", "result", "failure");
+
+    /**
+     * The plain columns to which each encrypted value of a task is bound. They determine which code runs, and for whom. A write that
+     * changes one of them must also write all {@link #ENCRYPTED} columns.
+     */
+    static final List<Column> AUTHENTICATED = Stream.of(
+                    "id",
+                    "task",
+                    "signature",
+                    "submitted_at",
+                    "submitted_by",
+                    "idempotency_key",
+                    "ordered",
+                    "max_attempts",
+                    "expires_at",
+                    "on_failure",
+                    "schedule_id",
+                    "scheduled_for",
+                    "batch_id",
+                    "batch_index",
+                    "provisional")
+            .map(Column::named)
             .toList();
 
     /** The type of a column's parameter. */
@@ -121,6 +149,13 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             this.postgreSqlType = postgreSqlType;
             this.newArray = newArray;
         }
+    }
+
+    static Column named(String name) {
+        return ALL.stream()
+                .filter(column -> column.name.equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static Column text(String name, Function<TaskRecord, @Nullable Object> value) {
@@ -148,16 +183,52 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /**
      * Returns the SQL that selects the column for a {@linkplain TaskRecord#summary summary}, which omits the large
-     * serialized values. In a failure that value comes last, so the start of the column is enough.
+     * serialized values. The start of such a column is enough for {@link EncryptedColumns#openSummary}.
      */
     String summary() {
         return switch (name) {
-            case "arguments" -> "'' AS arguments";
-            case "result" -> "NULL AS result";
+            case "arguments", "result" ->
+                "CASE WHEN encryption_key IS NOT NULL THEN SUBSTRING(%1$s, 1, 100) END AS %1$s".formatted(name);
             case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
-            case "failure", KeyText.COLUMN -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
+            case "failure", "task_key" -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
             default -> name;
         };
+    }
+
+    /** Returns the value to store for a task. Also supplies the id of the encryption key, which a record does not have. */
+    @Nullable
+    Object stored(TaskRecord task, EncryptedColumns encrypted) {
+        Object plain = name.equals(EncryptedColumns.KEY_ID) ? encrypted.keyForWriting() : value.apply(task);
+        return plain instanceof String text && ENCRYPTED.contains(name)
+                ? encrypted.seal(encrypted.keyForWriting() == null ? "" : boundTo(task), name, text)
+                : plain;
+    }
+
+    /** Returns the {@link #AUTHENTICATED} values of a task, whether the task has a key, and whether it is staged. */
+    static String boundTo(TaskRecord task) {
+        return TaskJson.toJson(AUTHENTICATED.stream()
+                        .<@Nullable Object>map(column -> column.value.apply(task))
+                        .toList())
+                + (task.flow().key() != null)
+                + (task.state() == TaskState.STAGED);
+    }
+
+    /** Returns the same text as {@link #boundTo(TaskRecord)} for a row. */
+    static String boundTo(ResultSet row) throws SQLException {
+        List<@Nullable Object> values = new ArrayList<>();
+        for (Column column : AUTHENTICATED) {
+            Object value =
+                    switch (column.kind) {
+                        case TEXT -> row.getString(column.name);
+                        case NUMBER -> row.getLong(column.name);
+                        case TIME -> SqlTimes.read(row, column.name);
+                        case FLAG -> row.getBoolean(column.name);
+                    };
+            values.add(row.wasNull() ? null : value);
+        }
+        return TaskJson.toJson(values)
+                + (row.getString("task_key") != null)
+                + TaskState.STAGED.name().equals(row.getString("state"));
     }
 
     /** Returns the SQL for this column's parameter in {@link #arrays}. */
@@ -169,7 +240,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     static Map<String, Object> values(List<Column> columns, TaskRecord task, EncryptedColumns encrypted) {
         Map<String, Object> values = new HashMap<>(Map.of("id", task.id(), "oldVersion", task.version()));
         for (Column column : columns) {
-            values.put(column.name, SqlSession.nullable(encrypted.write(column, task), column.kind.sqlType));
+            values.put(column.name, SqlSession.nullable(column.stored(task, encrypted), column.kind.sqlType));
         }
         return values;
     }
@@ -181,7 +252,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         arrays.put("oldVersion", tasks.stream().map(TaskRecord::version).toArray(Long[]::new));
         for (Column column : columns) {
             Object[] values =
-                    tasks.stream().map(task -> encrypted.write(column, task)).toArray(column.kind.newArray);
+                    tasks.stream().map(task -> column.stored(task, encrypted)).toArray(column.kind.newArray);
             // Half of the columns are usually empty, and unnest pads a short array with nulls.
             arrays.put(column.name, Stream.of(values).allMatch(Objects::isNull) ? Arrays.copyOf(values, 0) : values);
         }

@@ -4,13 +4,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.jspecify.annotations.Nullable;
@@ -39,33 +41,21 @@ final class EncryptionKeyScan {
 
     /** Includes the rows of other clusters, so that the query reads no more rows than the limit. */
     private static final String NEXT_ROWS =
-            "{first :atMost SELECT cluster, id, {keyIds} FROM {table} {primaryKey} WHERE id > :after ORDER BY id}";
+            "{first :atMost SELECT cluster, id, encryption_key %s FROM %s {primaryKey} WHERE id > :after ORDER BY id}";
 
-    private static final String READ_VALUES =
-            "SELECT id, task, idempotency_key, schedule_id, scheduled_for, version, arguments_key, update_key, "
-                    + String.join(", ", EncryptedColumns.NAMES) + " FROM {table} WHERE id = :id AND {decryptable}";
+    /**
+     * A table with encrypted columns.
+     *
+     * @param unused the SQL condition that no running task writes the row. A rewrite would fail the transaction of that task at REPEATABLE READ
+     */
+    private record Table(String name, List<String> encrypted, SqlCallback<ResultSet, String> boundTo, String unused) {}
 
-    private static final String WRITE_VALUES = "UPDATE {table} SET "
-            + EncryptedColumns.NAMES.stream().map(name -> name + " = :" + name).collect(Collectors.joining(", "))
-            + ", arguments_key = :key, update_key = :key WHERE id = :id AND version = :version";
-
-    private static final String READ_DETAILS =
-            "SELECT id, version, details, details_key FROM {table} WHERE id = :id AND {decryptableDetails}";
-
-    private static final String WRITE_DETAILS =
-            "UPDATE {table} SET details = :details, details_key = :key WHERE id = :id AND version = :version";
-
-    /** The tables with encrypted values, in the order of a pass. Each name is that of a placeholder. */
-    private enum Table {
-        TASKS,
-        HISTORY,
-        BATCHES,
-        CHUNKS;
-
-        boolean holdsTasks() {
-            return this == TASKS || this == HISTORY;
-        }
-    }
+    /** In this order, a pass does not miss a task that moves to the history. */
+    private static final List<Table> TABLES = List.of(
+            new Table("{tasks}", Column.ENCRYPTED, Column::boundTo, "state <> 'RUNNING'"),
+            new Table("{history}", Column.ENCRYPTED, Column::boundTo, "TRUE"),
+            new Table("{batches}", List.of("details"), row -> row.getString("id"), "TRUE"),
+            new Table("{chunks}", List.of("details"), row -> row.getString("id"), "TRUE"));
 
     private final TaskStoreConnections connections;
     private final ScheduleTable schedules;
@@ -75,19 +65,14 @@ final class EncryptionKeyScan {
 
     private long dueNanos;
     private long readingNanos;
-    private Table table = Table.TASKS;
+    private int tableIndex;
     private String lastId = "";
     private long withoutKeyInPass;
     private long outdatedInPass;
     private boolean completionLogged;
     private volatile long withoutKey;
 
-    /** A row with the ids of its two encryption keys; see {@link EncryptedColumns}. */
-    private record RowKeyIds(
-            String cluster,
-            String id,
-            @Nullable String arguments,
-            @Nullable String update) {}
+    private record RowKeyIds(String cluster, String id, List<@Nullable String> keyIds) {}
 
     EncryptionKeyScan(TaskStoreConnections connections, ScheduleTable schedules, LongSupplier nanoTime) {
         this.schedules = schedules;
@@ -111,22 +96,19 @@ final class EncryptionKeyScan {
             return false;
         }
         dueNanos = start + PAUSE.toNanos();
-        if (table == Table.TASKS && lastId.isEmpty() && reencryptSchedules()) {
+        if (tableIndex == 0 && lastId.isEmpty() && reencryptSchedules()) {
             dueNanos = start;
             return true;
         }
-        List<RowKeyIds> rows = connections.query(
-                inCurrentTable(NEXT_ROWS),
-                Map.of("after", lastId, "atMost", READ_PER_BATCH),
-                row -> new RowKeyIds(row.getString(1), row.getString(2), row.getString(3), row.getString(4)));
+        List<RowKeyIds> rows = nextRows();
         readingNanos += nanoTime.getAsLong() - start;
         boolean endOfTable = processRows(rows) && rows.size() < READ_PER_BATCH;
         updateWithoutKey(Math.max(withoutKey, withoutKeyInPass));
         if (endOfTable) {
             lastId = "";
             // In transition the other tables follow the task table. In all other cases the pass is complete.
-            table = Table.values()[inTransition ? (table.ordinal() + 1) % Table.values().length : 0];
-            if (table == Table.TASKS) {
+            tableIndex = inTransition ? (tableIndex + 1) % TABLES.size() : 0;
+            if (tableIndex == 0) {
                 finishPass();
                 return false;
             }
@@ -137,10 +119,29 @@ final class EncryptionKeyScan {
         return inTransition;
     }
 
+    private List<RowKeyIds> nextRows() {
+        Table table = TABLES.get(tableIndex);
+        // Only in a transition can the values of one row have different keys.
+        List<String> columns = inTransition ? table.encrypted() : List.of();
+        String starts = columns.stream()
+                .map(", SUBSTRING(%1$s, 1, 20) AS %1$s"::formatted)
+                .collect(Collectors.joining());
+        return connections.query(
+                NEXT_ROWS.formatted(starts, table.name()), Map.of("after", lastId, "atMost", READ_PER_BATCH), row -> {
+                    List<@Nullable String> keyIds = new ArrayList<>();
+                    keyIds.add(row.getString(EncryptedColumns.KEY_ID));
+                    for (String column : columns) {
+                        Optional.ofNullable(row.getString(column))
+                                .ifPresent(start -> keyIds.add(EncryptedColumns.keyOf(start)));
+                    }
+                    return new RowKeyIds(row.getString("cluster"), row.getString("id"), keyIds);
+                });
+    }
+
     /** Re-encrypts a batch of schedules, with which a pass starts. Returns whether more may be left. */
     private boolean reencryptSchedules() {
-        int rewritten =
-                inTransition && settings.encryption().mode() != Mode.OFF ? schedules.reencrypt(REWRITTEN_PER_BATCH) : 0;
+        String keyId = connections.encryptedColumns().keyForWriting();
+        int rewritten = inTransition && keyId != null ? schedules.reencrypt(keyId, REWRITTEN_PER_BATCH) : 0;
         outdatedInPass += rewritten;
         return rewritten == REWRITTEN_PER_BATCH;
     }
@@ -158,12 +159,12 @@ final class EncryptionKeyScan {
             if (!row.cluster().equals(settings.cluster())) {
                 continue;
             }
-            if (!columns.accepts(row.arguments()) || !columns.accepts(row.update())) {
-                withoutKeyInPass += table == Table.TASKS ? 1 : 0;
-            } else if (columns.isOutdated(row.arguments()) || columns.isOutdated(row.update())) {
+            if (!row.keyIds().stream().allMatch(columns::accepts)) {
+                withoutKeyInPass += tableIndex == 0 ? 1 : 0;
+            } else if (row.keyIds().stream().anyMatch(columns::isOutdated)) {
                 rewritten++;
                 outdatedInPass++;
-                if (!connections.runAutoCommit(session -> rewrite(session, row.id()))) {
+                if (!connections.runInTransaction(session -> rewrite(session, row.id()))) {
                     outdatedInPass--;
                 }
             }
@@ -172,44 +173,38 @@ final class EncryptionKeyScan {
     }
 
     /**
-     * Re-encrypts one row. Keeps the version of the row, because the task does not change. A row that changed meanwhile
-     * waits for the next pass.
+     * Re-encrypts one row. A row that is locked or in use waits for the next pass.
      *
      * @return false if the row fails authentication, so that no pass can rewrite the row
      */
     private boolean rewrite(SqlSession session, String id) throws SQLException {
-        List<Map<String, Object>> found;
+        Table table = TABLES.get(tableIndex);
+        String lock =
+                "SELECT * FROM %s WHERE id = :id AND %s FOR UPDATE SKIP LOCKED".formatted(table.name(), table.unused());
+        String assignments =
+                table.encrypted().stream().map(", %1$s = :%1$s"::formatted).collect(Collectors.joining());
         try {
-            found = session.query(
-                    inCurrentTable(table.holdsTasks() ? READ_VALUES : READ_DETAILS), Map.of("id", id), this::reencrypt);
+            for (Map<String, Object> values : session.query(lock, Map.of("id", id), row -> reencrypt(table, row))) {
+                session.update(
+                        "UPDATE %s SET encryption_key = :key %s WHERE id = :id".formatted(table.name(), assignments),
+                        values);
+            }
+            return true;
         } catch (IllegalArgumentException e) {
             return false;
         }
-        for (Map<String, Object> values : found) {
-            session.update(inCurrentTable(table.holdsTasks() ? WRITE_VALUES : WRITE_DETAILS), values);
-        }
-        return true;
     }
 
-    private Map<String, Object> reencrypt(ResultSet row) throws SQLException {
+    private Map<String, Object> reencrypt(Table table, ResultSet row) throws SQLException {
         EncryptedColumns columns = connections.encryptedColumns();
         Map<String, Object> values = new HashMap<>(
-                Map.of("id", row.getString("id"), "version", row.getLong("version"), "key", columns.currentKey()));
-        if (!table.holdsTasks()) {
-            values.putAll(columns.writeDetails(row.getString("id"), columns.readDetails(row)));
-            return values;
-        }
-        for (String column : EncryptedColumns.NAMES) {
-            String value =
-                    columns.encrypt(EncryptedColumns.RowIdentity.of(row), column, columns.read(row, column, true));
-            values.put(column, SqlSession.nullable(value, Types.VARCHAR));
+                Map.of("id", row.getString("id"), "key", SqlSession.nullable(columns.keyForWriting(), Types.VARCHAR)));
+        String boundTo = table.boundTo().run(row);
+        for (String column : table.encrypted()) {
+            String value = columns.open(boundTo, column, row);
+            values.put(column, SqlSession.nullable(columns.seal(boundTo, column, value), Types.VARCHAR));
         }
         return values;
-    }
-
-    private String inCurrentTable(String sql) {
-        return sql.replace("{table}", "{" + table.name().toLowerCase(Locale.ROOT) + "}")
-                .replace("{keyIds}", table.holdsTasks() ? "arguments_key, update_key" : "details_key, details_key");
     }
 
     private void finishPass() {
@@ -223,7 +218,7 @@ final class EncryptionKeyScan {
             log.info(
                     "All tasks in table {} and its history are encrypted with ha.security.key, whose id is {}",
                     settings.table(),
-                    connections.encryptedColumns().currentKey());
+                    connections.encryptedColumns().keyForWriting());
         }
         completionLogged = complete;
         if (inTransition && outdatedInPass == 0) {

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -102,18 +103,13 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
         for (PlainColumn column : PLAIN) {
             values.put(column.name(), SqlSession.nullable(column.value().apply(schedule), column.sqlType()));
         }
-        String row = location(schedule.key(), schedule.version() + 1);
-        values.put(
-                "recent_runs",
-                encryption.seal(row + "recent_runs", json(schedule.history().recent())));
-        values.put(
-                "arguments",
-                encryption.seal(row + "arguments", schedule.template().arguments()));
-        values.put(
-                "task_key",
-                encryption.seal(
-                        row + "task_key", KeyText.write(schedule.template().taskKey())));
-        values.put("seal", encryption.seal(row + plainValues(schedule), ""));
+        String location = location(schedule.key(), schedule.version() + 1);
+        BiConsumer<String, @Nullable String> seal = (column, value) ->
+                values.put(column, SqlSession.nullable(encryption.seal(location, column, value), Types.VARCHAR));
+        seal.accept("recent_runs", json(schedule.history().recent()));
+        seal.accept("arguments", schedule.template().arguments());
+        seal.accept("task_key", schedule.template().taskKey());
+        values.put("seal", encryption.seal(location + plainValues(schedule), "seal", ""));
         values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
         return values;
     }
@@ -143,6 +139,7 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
      */
     Schedule read(ResultSet row, boolean whole) throws SQLException {
         Timing[] declared = readJson(row.getString("declared_timings"), Timing[].class);
+        String location = location(readKey(row), row.getLong("version"));
         String runId = row.getString("run_id");
         Schedule schedule = new Schedule(
                 readKey(row),
@@ -160,8 +157,8 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                 Misfire.valueOf(row.getString("misfire")),
                 new RunTemplate(
                         row.getString("signature"),
-                        whole ? Objects.requireNonNull(open(row, "arguments", "arguments")) : "",
-                        whole ? KeyText.read(open(row, "task_key", "task_key")) : null,
+                        whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "",
+                        whole ? encryption.open(location, "task_key", row) : null,
                         row.getInt("max_attempts"),
                         row.getInt("priority"),
                         row.getString("on_failure")),
@@ -175,13 +172,11 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                                 row.getLong("failed_runs"),
                                 row.getLong("missed_times"),
                                 readTime(row, "missed_from")),
-                        readList(open(row, "recent_runs", "recent_runs"), RunHistory.PastRun[].class),
+                        readList(encryption.open(location, "recent_runs", row), RunHistory.PastRun[].class),
                         row.getString("failed_run_id"),
                         readTime(row, "busy_until"),
                         readTime(row, "not_before")));
-        if (row.getString("encryption_key") != null) {
-            Objects.requireNonNull(open(row, "seal", plainValues(schedule)));
-        }
+        Objects.requireNonNull(encryption.open(location + plainValues(schedule), "seal", row));
         if (schedule.version() > TaskRows.MAX_VERSION || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
             throw new IllegalArgumentException(
                     "its version is out of range, or due_at does not match its other columns");
@@ -189,14 +184,6 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
         // Fails if the row cannot become a task.
         schedule.template().toTask("", schedule.key(), Instant.EPOCH, Instant.EPOCH, "");
         return schedule;
-    }
-
-    private @Nullable String open(ResultSet row, String column, String boundTo) throws SQLException {
-        String stored = row.getString(column);
-        String keyId = row.getString("encryption_key");
-        return stored == null || keyId == null
-                ? stored
-                : encryption.decrypt(keyId, location(readKey(row), row.getLong("version")) + boundTo, column, stored);
     }
 
     private static @Nullable Instant readTime(ResultSet row, String column) throws SQLException {

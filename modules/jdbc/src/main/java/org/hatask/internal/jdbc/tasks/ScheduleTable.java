@@ -29,7 +29,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     private static final String UNCHANGED = KEY + " AND version = :version AND created_at = :created_at";
 
     /** The form of the first condition keeps the planner from using the index of quarantined rows. */
-    private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptableSchedule}}";
+    private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptable}}";
 
     private static final String INSERT =
             """
@@ -152,16 +152,15 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     }
 
     /** Encrypts some of the rows that have an older key or none with the current key, and returns their number. */
-    int reencrypt(int atMost) {
+    int reencrypt(String keyId, int atMost) {
         String sql = summaries("") + " AND COALESCE(encryption_key, '') <> :key LIMIT :atMost";
-        List<Schedule> outdated =
-                select(sql, Map.of("key", connections.encryptedColumns().currentKey(), "atMost", atMost), false);
+        List<Schedule> outdated = select(sql, Map.of("key", keyId, "atMost", atMost), false);
         outdated.forEach(summary -> find(summary.key()).ifPresent(this::update));
         return outdated.size();
     }
 
     long countWithoutKey() {
-        return count("NOT ({decryptableSchedule})");
+        return count("NOT ({decryptable})");
     }
 
     long countQuarantined() {

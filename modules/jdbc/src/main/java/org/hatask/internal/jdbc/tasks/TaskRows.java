@@ -138,7 +138,8 @@ final class TaskRows {
     private boolean add(ResultSet row, boolean withPayloads) throws SQLException {
         // A row whose encryption key this node lacks is skipped, but is not corrupt. EncryptionKeyScan counts such
         // rows.
-        if (row.getString("state").startsWith(QUARANTINE_PREFIX) || !encryptedColumns.accepts(row)) {
+        if (row.getString("state").startsWith(QUARANTINE_PREFIX)
+                || !encryptedColumns.accepts(row.getString(EncryptedColumns.KEY_ID))) {
             return false;
         }
         try {
@@ -159,17 +160,22 @@ final class TaskRows {
         }
         TaskState state =
                 state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
-        List<TaskAttempt> attempts =
-                attempts(Objects.requireNonNull(encryptedColumns.read(row, "attempts", withPayloads)));
+        // Only a success writes a result, also for a void method. So the encrypted result proves the state.
+        if (row.getString(EncryptedColumns.KEY_ID) != null
+                && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {
+            throw new IllegalArgumentException("its result does not match its state");
+        }
+        String boundTo = Column.boundTo(row);
+        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(open(row, boundTo, "attempts", withPayloads)));
         TaskAttempt running = runningAttempt(row);
         String worker = row.getString("worker");
-        String failure = encryptedColumns.read(row, "failure", withPayloads);
+        String failure = open(row, boundTo, "failure", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
                 version,
                 row.getString("task"),
                 row.getString("signature"),
-                Objects.requireNonNull(encryptedColumns.read(row, "arguments", withPayloads)),
+                Objects.requireNonNullElse(open(row, boundTo, "arguments", withPayloads), ""),
                 state,
                 Objects.requireNonNull(time(row, "submitted_at")),
                 row.getString("submitted_by"),
@@ -184,20 +190,24 @@ final class TaskRows {
                 worker == null || running == null ? null : new Lease(worker, running.nodeId()),
                 row.getBoolean("cancel_requested"),
                 running == null || state != TaskState.RUNNING ? attempts : running.appendTo(attempts),
-                encryptedColumns.read(row, "progress", withPayloads),
-                encryptedColumns.read(row, "checkpoint", withPayloads),
-                encryptedColumns.read(row, "result", withPayloads),
+                open(row, boundTo, "progress", withPayloads),
+                withPayloads ? open(row, boundTo, "checkpoint", true) : row.getString("checkpoint"),
+                open(row, boundTo, "result", withPayloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 time(row, "ended_at"),
                 time(row, "failed_at"),
                 schedule(row),
                 batch(row),
                 new TaskFlow(
-                        KeyText.read(encryptedColumns.read(row, KeyText.COLUMN, withPayloads)),
+                        open(row, boundTo, "task_key", withPayloads),
                         row.getInt("priority"),
                         row.getBoolean("ordered"),
                         row.getString("predecessor")),
                 row.getString("on_failure"));
+    }
+
+    private @Nullable String open(ResultSet row, String boundTo, String column, boolean whole) throws SQLException {
+        return whole ? encryptedColumns.open(boundTo, column, row) : encryptedColumns.openSummary(boundTo, column, row);
     }
 
     private static List<TaskAttempt> attempts(String json) {

@@ -37,8 +37,8 @@ final class TaskTables {
             "SELECT cluster, key_hash, queue, turn, due_at, limits FROM {lanes} WHERE 1 = 0",
             "SELECT cluster, id, lane, due_at, ready_at FROM {signals} WHERE 1 = 0",
             "SELECT cluster, rate, last_start, keep_until FROM {rates} WHERE 1 = 0",
-            "SELECT cluster, id, version, state, owner, created_at, check_at, details, details_key FROM {batches} WHERE 1 = 0",
-            "SELECT cluster, id, version, details, details_key FROM {chunks} WHERE 1 = 0",
+            "SELECT cluster, id, version, state, owner, created_at, check_at, details, encryption_key FROM {batches} WHERE 1 = 0",
+            "SELECT cluster, id, version, details, encryption_key FROM {chunks} WHERE 1 = 0",
             "SELECT cluster, minute_start, source, figures FROM {activity} WHERE 1 = 0",
             ScheduleTable.SELECT + " AND 1 = 0",
             "SELECT cluster FROM {lock} WHERE 1 = 0",
@@ -95,11 +95,7 @@ final class TaskTables {
                         Map.entry("earliest", "-" + Long.MAX_VALUE),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                         Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
-                        Map.entry(
-                                "decryptable",
-                                encrypted.condition(EncryptedColumns.ARGUMENTS_KEY, EncryptedColumns.UPDATE_KEY)),
-                        Map.entry("decryptableDetails", encrypted.condition(EncryptedColumns.DETAILS_KEY)),
-                        Map.entry("decryptableSchedule", encrypted.condition("encryption_key")),
+                        Map.entry("decryptable", encrypted.condition()),
                         Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {nowMillis})")));
     }
 

@@ -159,6 +159,13 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         return all;
     }
 
+    /** Releases the running task from {@link #fill}, and replaces its record in the list. */
+    private static void releaseRunning(TaskStore in, List<TaskRecord> tasks) {
+        TaskRecord running = tasks.remove(tasks.size() - 1);
+        in.replace(List.of(Transitions.release(running, in.now())));
+        tasks.addAll(in.find(List.of(running.id())));
+    }
+
     private static void assertHas(TaskStore reader, List<TaskRecord> tasks) {
         assertThat(reader.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(tasks);
         assertThat(reader.list(EVERYTHING))
@@ -218,7 +225,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
         assertThat(store.find(List.of(planted.id()))).isEmpty();
         assertThat(column("state", planted)).isEqualTo("PENDING");
-        assertThat(column("arguments_key", planted)).isNull();
+        assertThat(column("encryption_key", planted)).isNull();
         assertThat(store.counts().unreadable()).isOne();
         assertThat(output).contains("At least 1 tasks", "ha.task-store.accept-unencrypted");
     }
@@ -238,7 +245,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         set("checkpoint", column("arguments", otherColumn), otherColumn);
         TaskRecord downgraded = submitSecret(store);
         set("checkpoint", "\"planted\"", downgraded);
-        set("update_key", null, downgraded);
+        set("encryption_key", null, downgraded);
         TaskAttempt attempt = TaskAttempt.started(1, "n2", 0, store.now(), NodeLoss.RERUN)
                 .ended(store.now(), TaskAttempt.End.FAILED, "planted");
         set("attempts", TaskJson.writeAttempts(List.of(attempt)), submitSecret(store));
@@ -255,9 +262,10 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     @Test
     void waitingForAChangedResultFails() {
-        TaskRecord task = change(Transitions.cancel(submitSecret(store), store.now()));
+        submitSecret(store);
+        TaskRecord task = change(Transitions.markSucceeded(claim(store).get(0), store.now(), "42"));
         store.runMaintenance();
-        jdbc.update("UPDATE ha_task_history SET result = 'planted'");
+        jdbc.update("UPDATE ha_task_history SET result = CONCAT(result, 'AAAA')");
         EngineInternals.Results results = new EngineInternals.Results(store);
 
         assertThat(results.pollAfter(Duration.ZERO, task.id())).isCompletedExceptionally();
@@ -304,6 +312,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     void turningEncryptionOnEncryptsWaitingEndedAndQuarantinedTasks() {
         JdbcTaskStore plain = open(Mode.OFF, KEY);
         List<TaskRecord> tasks = fill(plain);
+        releaseRunning(plain, tasks);
         set("state", "UNREADABLE:PENDING", submitSecret(plain));
         assertThat(dump()).contains(SECRET);
 
@@ -367,9 +376,60 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     }
 
     @Test
+    void aRotationWaitsForARunningTask(CapturedOutput output) {
+        JdbcTaskStore before = open(Mode.ON, OLD, KEY);
+        submitSecret(before);
+        TaskRecord running = claim(before).get(0);
+        String unchanged = dump();
+
+        scan(open(Mode.ON, KEY, OLD));
+        scan(open(Mode.ON, KEY, OLD));
+        assertThat(dump()).isEqualTo(unchanged);
+        assertThat(output).doesNotContain("All tasks in table");
+
+        before.replace(List.of(Transitions.markSucceeded(running, store.now(), "42")));
+        scan(open(Mode.ON, KEY, OLD));
+        assertThat(store.find(List.of(running.id())))
+                .extracting(TaskRecord::result)
+                .containsExactly("42");
+    }
+
+    @Test
+    void aRotationFindsASingleValueWithTheOldKey() {
+        TaskRecord task = submitSecret(store);
+        JdbcTaskStore before = open(Mode.ON, OLD, KEY);
+        before.replace(List.of(Transitions.markSucceeded(claim(before).get(0), store.now(), "42")));
+
+        scan(open(Mode.ON, KEY, OLD));
+
+        assertThat(store.find(List.of(task.id())))
+                .extracting(TaskRecord::result)
+                .containsExactly("42");
+    }
+
+    @Test
+    void anExpiredTaskRunsAfterARetry() {
+        TaskRecord task = submit(
+                task("mail").timeToLive(Duration.ZERO).build(store).withFlow(new TaskFlow(SECRET, 0, false, null)));
+
+        change(Transitions.retry(change(Transitions.markExpired(task, store.now())), store.now()));
+
+        assertThat(claim(store)).extracting(TaskRecord::id).containsExactly(task.id());
+    }
+
+    @Test
+    void anUnencryptedValueMayLookEncrypted() {
+        JdbcTaskStore plain = open(Mode.OFF, KEY);
+        TaskFlow flow = new TaskFlow("enc:none:QQ== enc:none:QQ==", 0, false, null);
+
+        assertHas(plain, plain.submit(List.of(task("mail").build(plain).withFlow(flow))));
+    }
+
+    @Test
     void afterARotationNoRowNeedsTheOldKey(CapturedOutput output) {
         JdbcTaskStore before = open(Mode.ON, OLD);
-        List<TaskRecord> tasks = new ArrayList<>(fill(before));
+        List<TaskRecord> tasks = fill(before);
+        releaseRunning(before, tasks);
         tasks.addAll(before.submit(IntStream.range(0, 60)
                 .mapToObj(i -> task("bill").delay(Duration.ofDays(30)).build(before))
                 .toList()));

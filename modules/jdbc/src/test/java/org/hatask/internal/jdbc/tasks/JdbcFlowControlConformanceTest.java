@@ -194,7 +194,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     void aTaskThatThisNodeCannotDecryptHaltsOnlyItsOrder() {
         String sealed = submit("mail", "a");
         String next = submit("mail", "a");
-        jdbc.update("UPDATE ha_task SET arguments_key = 'other' WHERE id = ?", sealed);
+        jdbc.update("UPDATE ha_task SET encryption_key = 'other' WHERE id = ?", sealed);
 
         assertThat(runNext()).isEmpty();
         assertThat(runNext(new TaskLimit("mail", Set.of("mail"), 1, null, false, false)))
