@@ -2,12 +2,19 @@ package org.hatask.internal.execute;
 
 import java.time.Instant;
 import java.util.Optional;
+import org.hatask.TaskContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the progress and the checkpoints of an attempt of a durable task, which is a call that is kept in the task
  * store. A checkpoint is a value from which the next attempt can resume. Thread-safe.
  */
 public interface Journal {
+
+    /** Returns the journal of the attempt that the current thread executes; null outside a durable task. */
+    static @Nullable Journal current() {
+        return TaskContext.find().orElse(null) instanceof RunningAttempt attempt ? attempt.journal() : null;
+    }
 
     /** Implements {@link org.hatask.TaskContext#scheduledTime}. */
     default Optional<Instant> scheduledTime() {

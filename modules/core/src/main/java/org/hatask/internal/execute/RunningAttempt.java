@@ -174,6 +174,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     @Nullable
+    Journal journal() {
+        return journal;
+    }
+
+    @Nullable
     Children children() {
         return children;
     }

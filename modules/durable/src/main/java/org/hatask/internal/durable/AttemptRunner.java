@@ -251,7 +251,7 @@ final class AttemptRunner {
         if (Batches.isThenTask(record)) {
             return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(task, json)};
         }
-        return FailureSnapshot.isSnapshot(task, json)
+        return record.failureOf() != null
                 ? new Object[] {FailureSnapshot.read(json, registry, codec)}
                 : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
     }

@@ -145,9 +145,7 @@ final class Batch {
     /** Returns the id of the batch of a parent. All attempts get the same id. */
     static String idFor(String parentId) {
         String hash = KeyHash.of(parentId);
-        return FailureHandlers.followsDefaultHandler(parentId)
-                ? FailureHandlers.BATCH_FROM_DEFAULT_HANDLER + hash.substring(0, 16)
-                : BatchIds.PREFIX + hash.substring(0, 24);
+        return BatchIds.PREFIX + hash.substring(0, 24);
     }
 
     /** Identifies a schedule by the name of its task and by one of its runs. */

@@ -102,7 +102,8 @@ final class BatchParents implements Children.Factory {
                         registry.find(then).orElseThrow(),
                         dependencies.executor().callerContext().captureForStore(then),
                         registry,
-                        dependencies.cluster().view());
+                        dependencies.cluster().view(),
+                        OnFailure.currentTaskSkipsDefault());
         BatchStaging staging = new BatchStaging(store, position, parent, staged, isStopped, closed -> {
             active.remove(closed);
             if (parent.taskId() == null) {

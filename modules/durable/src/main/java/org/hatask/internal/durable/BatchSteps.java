@@ -397,7 +397,11 @@ final class BatchSteps {
         StagedTask then = registry.find(batch.then.task())
                 .filter(StoredBatchResult::canReceive)
                 .map(task -> StagedTask.then(
-                        task, RecordedCall.parse(batch.then.call()).context(), registry, cluster.view()))
+                        task,
+                        RecordedCall.parse(batch.then.call()).context(),
+                        registry,
+                        cluster.view(),
+                        OnFailure.skipsDefault(batch.then.onFailure())))
                 .orElse(batch.then);
         batch.writes = batch.writes.withSubmitted(
                 List.of(then.toRecord(batch.thenId(), StoredBatchResult.argumentOf(batch), now)));

@@ -309,7 +309,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                             timeToLive,
                             task.retry().maxAttempts())
                     .withFlow(flow)
-                    .withOnFailure(HandlerReference.describe(registry.get(), task));
+                    .withOnFailure(OnFailure.describe(registry.get(), task, OnFailure.currentTaskSkipsDefault()));
         }
     }
 
@@ -337,9 +337,8 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             Consumer<RuntimeException> notStored) {
         manager.batchesIfRunning()
                 .ifPresent(batches -> batches.parents().checkSubmissionWithoutBatch(submissions.get(0).task));
-        List<String> ids = submissions.stream()
-                .map(submission -> FailureHandlers.submissionId(manager.nextId()))
-                .toList();
+        List<String> ids =
+                submissions.stream().map(submission -> manager.nextId()).toList();
         String changeDescription = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
                 .mapToObj(i -> submissions.get(i).task.name() + " " + ids.get(i))
                 .collect(Collectors.joining(
@@ -444,7 +443,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + "' is not a durable task of this node"
                     + " with one parameter of type BatchResult or none. Durable tasks are " + durableNames() + ".");
         }
-        return manager.batches().parents().submit(FailureHandlers.submissionId(manager.nextId()), then, submissions);
+        return manager.batches().parents().submit(manager.nextId(), then, submissions);
     }
 
     /** Returns the staging that receives the submissions of the current thread, or null. */

@@ -11,10 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.FailedTask;
-import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.OnFailure.Handler;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -43,28 +42,7 @@ record FailureHandlers(
     private static final Logger log = LoggerFactory.getLogger(FailureHandlers.class);
 
     /** The signature of every handler. */
-    static final String SIGNATURE = "(" + FailedTask.class.getName() + ")void";
-
-    /**
-     * Ends the id of a task of the default handler, and of every task that follows from that task. The default handler ignores their
-     * failures. Otherwise a handler that submits an alert would loop for as long as alerts fail.
-     */
-    private static final String FROM_DEFAULT_HANDLER = "-after-failure";
-
-    /** Has the same meaning at the start of the id of a batch and of its members, whose ids have a fixed length. */
-    static final String BATCH_FROM_DEFAULT_HANDLER = BatchIds.PREFIX + "00000000";
-
-    static boolean followsDefaultHandler(String taskId) {
-        return taskId.endsWith(FROM_DEFAULT_HANDLER) || taskId.startsWith(BATCH_FROM_DEFAULT_HANDLER);
-    }
-
-    /** Returns the id for a task that the current thread submits. */
-    static String submissionId(String newId) {
-        boolean inherits = TaskContext.find()
-                .filter(running -> followsDefaultHandler(running.taskId()))
-                .isPresent();
-        return inherits ? newId + FROM_DEFAULT_HANDLER : newId;
-    }
+    private static final String SIGNATURE = "(" + FailedTask.class.getName() + ")void";
 
     @Override
     public List<Boolean> replace(List<TaskRecord> before, List<TaskRecord> after) {
@@ -74,8 +52,7 @@ record FailureHandlers(
             TaskRecord failed = after.get(i);
             if (isNewFailure(run, failed)) {
                 handlerOf(run)
-                        .ifPresent(handler -> handlers.put(
-                                run.id(), record(handler, RecordedCall.of(run).context(), snapshot(run, failed))));
+                        .ifPresent(handler -> handlers.put(run.id(), record(handler, run, snapshot(run, failed))));
             }
         }
         List<Boolean> replaced = handlers.isEmpty() ? store.replace(after) : store.replace(after, handlers);
@@ -95,19 +72,17 @@ record FailureHandlers(
     }
 
     /** Prefers a task's own handler to a default handler, and then the declaration of this node to that of the submitting node. */
-    private Optional<HandlerReference> handlerOf(TaskRecord task) {
-        Optional<HandlerReference> stored =
-                Optional.ofNullable(task.onFailure()).flatMap(HandlerReference::parse);
-        if (stored.isEmpty() && task.onFailure() != null) {
+    private Optional<Handler> handlerOf(TaskRecord task) {
+        Optional<OnFailure> stored = OnFailure.read(task.onFailure());
+        if (stored.isEmpty()) {
             log.warn(
                     "The stored failure handler of task {} is corrupt and is ignored. Check who writes to the task store",
                     task);
         }
-        Optional<HandlerReference> declared =
-                registry.find(task.task()).flatMap(own -> HandlerReference.of(registry, own));
-        return Stream.concat(declared.stream(), stored.stream())
-                .filter(handler -> !handler.isDefault() || !followsDefaultHandler(task.id()))
-                .sorted(Comparator.comparing(HandlerReference::isDefault))
+        Optional<Handler> declared = registry.find(task.task()).flatMap(own -> OnFailure.declared(registry, own));
+        return Stream.concat(declared.stream(), stored.map(OnFailure::handler).stream())
+                .filter(handler -> !handler.isDefault() || !OnFailure.skipsDefault(task.onFailure()))
+                .sorted(Comparator.comparing(Handler::isDefault))
                 .findFirst();
     }
 
@@ -127,10 +102,11 @@ record FailureHandlers(
     }
 
     /** Creates the record of a handler, with as much of the snapshot as fits into the store. */
-    private TaskRecord record(HandlerReference handler, String context, FailureSnapshot snapshot) {
+    private TaskRecord record(Handler handler, TaskRecord run, FailureSnapshot snapshot) {
         Optional<TaskDefinition> own = registry.find(handler.task());
-        boolean fromDefault = handler.isDefault() || followsDefaultHandler(snapshot.id());
-        String id = ids.get() + (fromDefault ? FROM_DEFAULT_HANDLER : "");
+        boolean fromDefault = handler.isDefault() || OnFailure.skipsDefault(run.onFailure());
+        String context = RecordedCall.of(run).context();
+        String id = ids.get();
         TaskRecord record = null;
         for (FailureSnapshot candidate : List.of(snapshot, snapshot.shortened(true), snapshot.shortened(false))) {
             record = TaskRecord.submitted(
@@ -149,9 +125,10 @@ record FailureHandlers(
                 break;
             }
         }
-        return Objects.requireNonNull(record)
-                .withFlow(new TaskFlow(null, handler.priority(), false, null))
-                .withOnFailure(own.map(task -> HandlerReference.describe(registry, task))
-                        .orElse(null));
+        return Objects.requireNonNull(record).edit(draft -> {
+            draft.flow = new TaskFlow(null, handler.priority(), false, null);
+            draft.onFailure = OnFailure.describe(registry, own.orElse(null), fromDefault);
+            draft.failureOf = run.id();
+        });
     }
 }

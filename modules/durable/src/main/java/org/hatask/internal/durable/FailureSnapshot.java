@@ -58,11 +58,6 @@ record FailureSnapshot(
                 failedAt);
     }
 
-    /** Returns whether the stored arguments are a snapshot. The codec writes the arguments of an ordinary call as a JSON array. */
-    static boolean isSnapshot(TaskDefinition task, String arguments) {
-        return task.signature().equals(FailureHandlers.SIGNATURE) && arguments.startsWith("{");
-    }
-
     /**
      * Creates the argument of a handler.
      *

@@ -42,7 +42,8 @@ record StagedTask(
     }
 
     /** Describes a {@code then} task without its argument. Unless the task declares a priority, it overtakes all waiting tasks. */
-    static StagedTask then(TaskDefinition task, String context, TaskRegistry registry, ClusterView view) {
+    static StagedTask then(
+            TaskDefinition task, String context, TaskRegistry registry, ClusterView view, boolean skipsDefault) {
         int priority = task.flow().priority() == 0
                 ? TaskFlow.MAX_PRIORITY
                 : task.flow().priority();
@@ -56,7 +57,7 @@ record StagedTask(
                 null,
                 task.retry().maxAttempts(),
                 new TaskFlow(null, priority, false, null),
-                HandlerReference.describe(registry, task));
+                OnFailure.describe(registry, task, skipsDefault));
     }
 
     /** @param arguments appended to the call */

@@ -27,6 +27,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
     on_failure       VARCHAR,
+    failure_of       VARCHAR, -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,
@@ -99,6 +100,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
     on_failure       VARCHAR,
+    failure_of       VARCHAR, -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        CLOB    NOT NULL,
     attempts         CLOB    NOT NULL,

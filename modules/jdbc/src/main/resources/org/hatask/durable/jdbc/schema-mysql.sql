@@ -29,6 +29,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
     on_failure       TEXT,
+    failure_of       VARCHAR(100), -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,
@@ -99,6 +100,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
     on_failure       TEXT,
+    failure_of       VARCHAR(100), -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        LONGTEXT     NOT NULL,
     attempts         LONGTEXT     NOT NULL,

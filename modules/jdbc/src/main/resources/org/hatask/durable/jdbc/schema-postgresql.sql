@@ -29,6 +29,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
     on_failure       TEXT,
+    failure_of       TEXT COLLATE "C", -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,
@@ -103,6 +104,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
     on_failure       TEXT,
+    failure_of       TEXT COLLATE "C", -- in a failure handler, the id of the failed task
     place            BIGINT,
     arguments        TEXT             NOT NULL,
     attempts         TEXT             NOT NULL,

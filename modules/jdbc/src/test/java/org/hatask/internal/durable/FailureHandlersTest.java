@@ -89,7 +89,7 @@ class FailureHandlersTest {
                 2);
         String handler = node.registry()
                 .find("mail")
-                .map(mail -> HandlerReference.describe(node.registry(), mail))
+                .map(mail -> OnFailure.describe(node.registry(), mail, false))
                 .orElse(null);
         return store.submit(List.of(task.withOnFailure(handler))).get(0);
     }
@@ -127,6 +127,7 @@ class FailureHandlersTest {
         fail(withoutTasks, task);
 
         assertThat(waiting("refund")).singleElement().satisfies(handler -> {
+            assertThat(handler.failureOf()).isEqualTo(task.id());
             assertThat(handler.maxAttempts()).isEqualTo(4);
             assertThat(handler.flow().priority()).isEqualTo(-1000);
             assertThat(RecordedCall.of(handler).context()).isEqualTo("tenant");
@@ -249,7 +250,15 @@ class FailureHandlersTest {
 
     @Test
     void aCorruptDescriptionDoesNotPreventTheFailure() {
-        for (String corrupt : List.of("", "own 0 0 refund", "own 1 1001 refund", "own 1 0 re\u0000fund")) {
+        String json = "{\"handler\":{\"task\":\"%s\",\"maxAttempts\":%d,\"priority\":%d}}";
+        assertThat(OnFailure.read(json.formatted("refund", 1, 0))).isPresent();
+        for (String corrupt : List.of(
+                "",
+                "{\"handler\":{}}",
+                json.formatted("refund", 0, 0),
+                json.formatted("refund", 1, 1001),
+                json.formatted("re\\u0000fund", 1, 0),
+                json.formatted("x".repeat(256), 1, 0))) {
             String id = start(submit(withoutTasks, "[]")).id();
             stores.jdbc().update("UPDATE ha_task SET on_failure = ? WHERE id = ?", corrupt, id);
 

@@ -39,6 +39,7 @@ public final class TaskDraft {
     public @Nullable BatchMember batch;
     public TaskFlow flow = TaskFlow.NONE;
     public @Nullable String onFailure;
+    public @Nullable String failureOf;
 
     TaskDraft() {}
 
@@ -72,6 +73,7 @@ public final class TaskDraft {
         batch = record.batch();
         flow = record.flow();
         onFailure = record.onFailure();
+        failureOf = record.failureOf();
     }
 
     public void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
@@ -137,6 +139,7 @@ public final class TaskDraft {
                 schedule,
                 batch,
                 flow,
-                onFailure);
+                onFailure,
+                failureOf);
     }
 }

@@ -50,8 +50,9 @@ import org.jspecify.annotations.Nullable;
  * @param schedule the schedule that has submitted the task; null for any other task
  * @param batch the batch in which the task is a child or the {@code then} task, or null
  * @param flow the key and the priority
- * @param onFailure an opaque line of text that describes the failure handler, for nodes that do not declare the handler; null if the
- *     task has none
+ * @param onFailure JSON that describes the failure handler, for nodes that do not declare the handler; may be null
+ * @param failureOf the id of the task for whose failure this task was submitted as the handler, or null. The arguments then describe the
+ *     failure
  */
 public record TaskRecord(
         String id,
@@ -82,7 +83,8 @@ public record TaskRecord(
         @Nullable ScheduledRun schedule,
         @Nullable BatchMember batch,
         TaskFlow flow,
-        @Nullable String onFailure) {
+        @Nullable String onFailure,
+        @Nullable String failureOf) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;

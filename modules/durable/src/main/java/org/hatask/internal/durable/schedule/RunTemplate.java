@@ -2,7 +2,7 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
-import org.hatask.internal.durable.HandlerReference;
+import org.hatask.internal.durable.OnFailure;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -31,7 +31,7 @@ public record RunTemplate(
                 taskKey,
                 task.retry().maxAttempts(),
                 task.flow().priority(),
-                HandlerReference.describe(registry, task));
+                OnFailure.describe(registry, task, false));
     }
 
     /** Creates the task of a run. */

@@ -203,7 +203,8 @@ final class TaskRows {
                         row.getInt("priority"),
                         row.getBoolean("ordered"),
                         row.getString("predecessor")),
-                row.getString("on_failure"));
+                row.getString("on_failure"),
+                row.getString("failure_of"));
     }
 
     private @Nullable String open(ResultSet row, String boundTo, String column, boolean whole) throws SQLException {

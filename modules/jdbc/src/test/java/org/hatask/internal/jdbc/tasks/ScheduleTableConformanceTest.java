@@ -71,7 +71,7 @@ public abstract class ScheduleTableConformanceTest {
                 dueAt,
                 daily,
                 Misfire.SKIP,
-                new RunTemplate("()void", "[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "own 1 0 alert"));
+                new RunTemplate("()void", "[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "alert"));
     }
 
     private static Schedule insert(ScheduleStore schedules, Schedule schedule) {
@@ -187,7 +187,7 @@ public abstract class ScheduleTableConformanceTest {
         assertQuarantined(
                 store(KEY),
                 "task = 'other'",
-                "on_failure = 'own 1 0 other'",
+                "on_failure = 'other'",
                 "signature = 'x'",
                 "max_attempts = 9",
                 "runs = 1",
