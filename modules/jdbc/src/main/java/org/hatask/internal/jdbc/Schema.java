@@ -54,7 +54,9 @@ public record Schema(String folder, String defaultTable, String table, Map<Strin
 
     /** Returns the location of the script on the class path. */
     public String scriptLocation(Database database) {
-        return folder + "/" + database.script();
+        return folder.equals("org/hatask/jdbc")
+                ? folder + "/" + database.script().replace("schema-", "").replace(".sql", "/V1__ha_task.sql")
+                : folder + "/" + database.script();
     }
 
     /** Returns the script with the configured names. */

@@ -197,7 +197,7 @@ class HaTaskStoreAutoConfigurationTest {
                 .withPropertyValues(
                         "spring.sql.init.schema-locations=classpath:org/hatask/internal/autoconfigure/another-task.sql")
                 .run(context -> assertThat(analysis(context.getStartupFailure()).getAction())
-                        .contains("org/hatask/durable/jdbc/schema-h2.sql"));
+                        .contains("org/hatask/jdbc/h2/V1__ha_task.sql"));
     }
 
     @ParameterizedTest

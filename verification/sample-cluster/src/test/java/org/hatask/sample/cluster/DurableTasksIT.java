@@ -83,7 +83,7 @@ class DurableTasksIT extends ProcessTest {
                 new Database(server.url(), server.user(), ""),
                 "--ha.task-store.type=jdbc",
                 "--spring.sql.init.schema-locations=classpath:schema.sql,"
-                        + "classpath:org/hatask/durable/jdbc/schema-postgresql.sql");
+                        + "classpath:org/hatask/jdbc/postgresql/V1__ha_task.sql");
 
         prove(Integer.getInteger("durable.jdbc.tasks", 10_000), 300, Integer.getInteger("durable.kills", 6));
     }

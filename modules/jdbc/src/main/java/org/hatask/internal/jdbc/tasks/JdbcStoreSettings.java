@@ -40,11 +40,11 @@ public record JdbcStoreSettings(
 
     /** Returns the definition of the task tables, which can create and check them. */
     public Schema schema() {
-        return new Schema("org/hatask/durable/jdbc", DEFAULT_TABLE, table, Map.of("ha_schedule", scheduleTable()));
+        return new Schema("org/hatask/jdbc", DEFAULT_TABLE, table, Map.of("ha_", prefix()));
     }
 
-    /** Returns the name of the task table with the suffix {@code _schedule}, which replaces a suffix {@code _task}. */
-    String scheduleTable() {
-        return table.replaceFirst("_task$", "") + "_schedule";
+    /** Returns the text that replaces {@code ha_} in the names of the tables. */
+    String prefix() {
+        return table.replaceFirst("_task$", "") + "_";
     }
 }

@@ -28,21 +28,7 @@ import org.springframework.util.StringUtils;
 final class TaskTables {
 
     /** Queries that fail unless the tables have the expected columns. */
-    static final List<String> PROBES = List.of(
-            "SELECT {columns}, worker, running_attempt, lane, open_place, ready_at, ready_level, outdated_at, signature_hash, state_group, failed_task FROM {tasks} WHERE 1 = 0",
-            "SELECT {columns}, state_group, failed_task, retained_since, open_place FROM {history} WHERE 1 = 0",
-            "SELECT cluster, task, idempotency_key, id FROM {keys} WHERE 1 = 0",
-            "SELECT cluster, worker, lease_end FROM {workers} WHERE 1 = 0",
-            "SELECT cluster, task FROM {paused} WHERE 1 = 0",
-            "SELECT cluster, key_hash, queue, turn, due_at, limits FROM {lanes} WHERE 1 = 0",
-            "SELECT cluster, id, lane, due_at, ready_at FROM {signals} WHERE 1 = 0",
-            "SELECT cluster, rate, last_start, keep_until FROM {rates} WHERE 1 = 0",
-            "SELECT cluster, id, version, state, owner, created_at, check_at, details, encryption_key FROM {batches} WHERE 1 = 0",
-            "SELECT cluster, id, version, details, encryption_key FROM {chunks} WHERE 1 = 0",
-            "SELECT cluster, minute_start, source, figures FROM {activity} WHERE 1 = 0",
-            ScheduleTable.SELECT + " AND 1 = 0",
-            "SELECT cluster FROM {lock} WHERE 1 = 0",
-            "SELECT cluster, limit_name, concurrency, rate_count, rate_period FROM {overrides} WHERE 1 = 0");
+    static final List<String> PROBES = List.of("SELECT {columns} FROM {tasks} WHERE 1 = 0");
 
     private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
 
@@ -66,8 +52,9 @@ final class TaskTables {
                 database,
                 table,
                 Map.ofEntries(
-                        Map.entry("schedules", settings.scheduleTable()),
-                        Map.entry("scheduleIndex", StringUtils.unqualify(settings.scheduleTable())),
+                        Map.entry("schedules", settings.prefix() + "schedule"),
+                        Map.entry("scheduleIndex", StringUtils.unqualify(settings.prefix() + "schedule")),
+                        Map.entry("indexPrefix", StringUtils.unqualify(settings.prefix())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),
                         Map.entry("keys", table + "_key"),

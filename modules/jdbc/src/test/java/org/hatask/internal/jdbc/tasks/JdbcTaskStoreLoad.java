@@ -46,7 +46,7 @@ final class JdbcTaskStoreLoad {
                 HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(server.dataSource(""));
             pool.setMaximumPoolSize(threads + 1);
-            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/durable/jdbc/schema-postgresql.sql"))
+            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
                     .execute(pool);
             JdbcTemplate jdbc = new JdbcTemplate(pool);
             JdbcTaskStore store = new JdbcTaskStore(
