@@ -33,7 +33,7 @@ public @interface Limit {
      * Sets how many tasks may run at the same time. The default, 0, sets no such limit.
      *
      * <p>A task that ignores its timeout or cancellation counts until its method has returned and its future is complete. A task must not
-     * wait for the result of a task with the same limit: a wait without a time limit fails if the waiting tasks of a node use up the limit.
+     * wait for the result of a task with the same limit, because the waiting tasks can use up the limit.
      */
     int concurrency() default 0;
 

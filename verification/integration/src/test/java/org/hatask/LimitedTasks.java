@@ -84,9 +84,9 @@ class LimitedTasks {
         return CompletableFuture.runAsync(() -> run(name), action -> new Thread(action).start());
     }
 
-    @HaTask(delivery = DURABLE, limit = @Limit(name = "one"))
-    public CompletableFuture<Void> parent() {
-        return tasks.result(tasks.submit("flow.single", "child").id(), Void.class);
+    @HaTask(delivery = DURABLE, timeout = "2s", limit = @Limit(name = "one"))
+    public void parent() throws Exception {
+        tasks.result(tasks.submit("flow.single", "child").id(), Void.class).get();
     }
 
     @HaTask(delivery = DURABLE, limit = @Limit(rate = "20/1s"))

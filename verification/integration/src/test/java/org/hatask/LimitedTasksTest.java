@@ -189,11 +189,11 @@ class LimitedTasksTest {
     }
 
     @Test
-    void aWaitForAChildUnderTheOwnExhaustedLimitFails() {
-        assertThat(cluster.node("n2").bean(LimitedTasks.class).parent())
+    void aWaitForAChildUnderTheOwnExhaustedLimitEndsAtTheTimeout() {
+        assertThat(tasks.result(tasks.submit("flow.parent").id(), Void.class))
                 .failsWithin(LONG)
                 .withThrowableThat()
-                .withMessageContaining("the limit 'one' that the awaited task needs, which is a deadlock");
+                .withCauseInstanceOf(TaskTimeoutException.class);
 
         awaitStarts("child");
     }

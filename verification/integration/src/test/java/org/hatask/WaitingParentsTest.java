@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,11 @@ class WaitingParentsTest {
                     beans.getBean(Desk.class).count(left - 1).thenApply(below -> below + 1);
             return left % 2 == 0 ? CompletableFuture.completedFuture(sum.join()) : sum;
         }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<Integer> parent() {
+            return beans.getBean(Desk.class).count(0);
+        }
     }
 
     @Test
@@ -49,10 +55,10 @@ class WaitingParentsTest {
     }
 
     @Test
-    void aWaitFailsIfWaitingTasksHoldAllSlots(HaTestCluster cluster) {
-        assertThat(cluster.node("n1").bean(Desk.class).count(2))
-                .failsWithin(LONG)
-                .withThrowableThat()
-                .withMessageContaining("which is a deadlock");
+    void manyWaitingTasksLeaveSlotsForTheTasksOfAnotherName(HaTestCluster cluster) {
+        Desk desk = cluster.node("n1").bean(Desk.class);
+
+        assertThat(Stream.generate(desk::parent).limit(10).toList())
+                .allSatisfy(result -> assertThat(result).succeedsWithin(LONG));
     }
 }

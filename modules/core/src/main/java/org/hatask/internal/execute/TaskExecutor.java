@@ -502,29 +502,6 @@ public final class TaskExecutor implements AutoCloseable {
         return threads.pool(TaskThreads.PoolKind.DURABLE, 0).freeSlots(task);
     }
 
-    /**
-     * Returns all running durable attempts if none of them is working: each is among the candidates, and
-     * {@linkplain #isWaiting is waiting}. Otherwise returns an empty set.
-     */
-    public Set<TaskContext> durableAttemptsIfAllWait(Set<TaskContext> candidates) {
-        List<RunningAttempt> durable =
-                runningAttempts.stream().filter(RunningAttempt::isDurable).toList();
-        boolean allWait = candidates.containsAll(durable) && durable.stream().allMatch(this::isWaiting);
-        return allWait ? Set.copyOf(durable) : Set.of();
-    }
-
-    /**
-     * Returns whether the context belongs to an unfinished attempt that has returned a future, or whose thread waits
-     * without a time limit. A wait with a time limit ends by itself.
-     */
-    public boolean isWaiting(TaskContext context) {
-        if (!(context instanceof RunningAttempt runningAttempt) || !runningAttempts.contains(runningAttempt)) {
-            return false;
-        }
-        Thread thread = runningAttempt.thread();
-        return thread == null || thread.getState() == Thread.State.WAITING;
-    }
-
     /** Returns the outcome of an attempt that was stopped before its method was called. */
     private static Outcome notStarted(RunningAttempt runningAttempt) {
         RunningAttempt.StopCause stop = runningAttempt.stopReason();

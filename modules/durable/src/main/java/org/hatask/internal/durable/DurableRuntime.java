@@ -48,7 +48,7 @@ final class DurableRuntime {
 
     final TaskWorker worker;
     final ResultPoller results;
-    final WaitingParents parents;
+    final AwaitedTasks awaited;
     final ScheduleRuntime schedules;
     final BacklogMonitor backlog;
     final ClusterLimits limits;
@@ -133,8 +133,7 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, dependencies.mastership(), activity);
         stuckBatches = new StuckBatchMonitor(batches);
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
-        parents = new WaitingParents(
-                store, dependencies, limits, task -> worker.hasSlot(registry.currentName(task)), System::nanoTime);
+        awaited = new AwaitedTasks(store, dependencies);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -154,8 +153,7 @@ final class DurableRuntime {
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
         new PeriodicJob("read changed limits", limits::refresh, polling, storeMonitor).scheduleEvery(CHECK_INTERVAL);
-        new PeriodicJob("detect deadlocks", parents::check, polling, storeMonitor).scheduleEvery(CHECK_INTERVAL);
-        new PeriodicJob("start awaited tasks", () -> parents.admitChildren(worker::wake), polling, storeMonitor)
+        new PeriodicJob("start awaited tasks", () -> awaited.admit(worker::wake), polling, storeMonitor)
                 .scheduleEvery(POLL_INTERVAL);
 
         if (store instanceof CleanupBlocker.Check check) {

@@ -238,7 +238,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns a future that completes when the task has finished. See {@link ResultPoller#register}. */
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
-        return runtime.map(current -> current.parents.register(taskId, current.results.register(taskId)))
+        return runtime.map(current -> current.awaited.register(taskId, current.results.register(taskId)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new HaException(
                         notRunningReason() + " The result of task " + taskId + " is not available on this node.")));
     }

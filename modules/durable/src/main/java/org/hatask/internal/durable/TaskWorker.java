@@ -304,7 +304,7 @@ final class TaskWorker {
     }
 
     /** Returns whether a task of this name could start on this node now. */
-    boolean hasSlot(String task) {
+    private boolean hasSlot(String task) {
         return claimedTasks.capacity(List.of(task)).getOrDefault(task, 0) > 0;
     }
 
