@@ -53,9 +53,7 @@ final class AwaitedTasks {
         boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
         Set<String> names = Set.of();
         if (draining && !waits.isEmpty()) {
-            List<String> ids = waits.values().stream()
-                    .limit(MAX_LOOKUPS)
-                    .toList();
+            List<String> ids = waits.values().stream().limit(MAX_LOOKUPS).toList();
             TaskRegistry registry = dependencies.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())

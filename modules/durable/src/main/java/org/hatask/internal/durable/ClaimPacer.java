@@ -11,20 +11,21 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim may need a lock that the whole cluster
- * shares. A task name therefore <em>pauses</em> briefly after claims that found nothing, so that a stream of submissions cannot keep the
- * lock busy. The pacer also wakes the poller when a pause ends, and when a rate allows the next start. The object's monitor guards all
- * state.
+ * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim costs a transaction for each limit.
+ * A task name therefore <em>pauses</em> briefly after claims that found nothing, so that a full limit does not slow down the other tasks.
+ * The pacer also wakes the poller when a pause ends, when a lock was busy, and when a rate allows the next start. The object's monitor
+ * guards all state.
  */
 final class ClaimPacer {
 
     private static final long MIN_PAUSE = Duration.ofMillis(2).toNanos();
     private static final long MAX_PAUSE = Duration.ofMillis(50).toNanos();
+    private static final long LOCK_RETRY = Duration.ofMillis(5).toNanos();
 
     /** The minimum time between two wake-ups for rates. One claim takes several starts of a faster rate. */
     private static final long MIN_RATE_GAP = Duration.ofMillis(20).toNanos();
 
-    /** How many claims may find nothing at the time of a rate, because they were early or the lock was busy. */
+    /** How many claims may find nothing at the time of a rate, because they were early. */
     private static final int RATE_TRIES = 4;
 
     /** Runs actions after a delay. */
@@ -79,6 +80,14 @@ final class ClaimPacer {
     synchronized void finishRound() {
         if (rateTriesLeft > 0 && --rateTriesLeft > 0) {
             wakeAt(now() + MIN_RATE_GAP, false);
+        }
+    }
+
+    /** Repeats the round shortly, because another claim held the lock of a limit. */
+    synchronized void retrySoon() {
+        long time = now() + LOCK_RETRY;
+        if (wakeUps.floorKey(time) == null) {
+            wakeAt(time, false);
         }
     }
 

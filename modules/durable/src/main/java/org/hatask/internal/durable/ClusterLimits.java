@@ -176,7 +176,7 @@ public final class ClusterLimits {
     }
 
     /** Returns whether a running task keeps other tasks of the limit from starting. This is not the case with only a rate. */
-    static boolean countsRunningTasks(TaskLimit limit) {
+    public static boolean countsRunningTasks(TaskLimit limit) {
         return limit.concurrency() > 0 || limit.ordered();
     }
 

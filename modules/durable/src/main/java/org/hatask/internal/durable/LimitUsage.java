@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,10 +10,15 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
-import org.hatask.internal.durable.LaneStorage.LastStart;
 
-/** Computes how many starts the limits allow during one {@link ControlledClaim}. Times are in microseconds since 1970. */
-final class LimitUsage {
+/** Computes how many starts the limits allow during one claim. Times of the type {@code long} are in microseconds. */
+public final class LimitUsage {
+
+    /** Identifies the starts that one rate spaces. The key is {@link Lane#NO_KEY} unless the rate applies per key. */
+    public record RateId(String limit, boolean perKey, String key) {}
+
+    /** The last start under a rate, and the time from which that start no longer matters. */
+    public record LastStart(Instant at, Instant keepUntil) {}
 
     /** The usual delay of a claim, with a margin. See {@link #tolerance}. */
     private static final long CLAIM_DELAY = 25_000;
@@ -29,12 +35,12 @@ final class LimitUsage {
     /** The number of claimed tasks by the index of the limit, and by key. */
     private final List<Map<String, Integer>> held;
 
-    private final Map<String, Long> lastStarts = new HashMap<>();
-    private final Map<String, LastStart> newStarts = new HashMap<>();
+    private final Map<RateId, Long> lastStarts = new HashMap<>();
+    private final Map<RateId, LastStart> newStarts = new HashMap<>();
 
-    LimitUsage(List<TaskLimit> limits, Instant now) {
+    public LimitUsage(List<TaskLimit> limits, Instant now) {
         this.limits = limits;
-        this.now = Lane.turnAt(now.toEpochMilli());
+        this.now = micros(now);
         held = limits.stream()
                 .<Map<String, Integer>>map(limit -> new HashMap<>())
                 .toList();
@@ -57,7 +63,7 @@ final class LimitUsage {
     }
 
     /** Returns the names of the tasks that share an order with this task; empty if the task is not ordered. */
-    List<String> orderedWith(String task) {
+    public List<String> orderedWith(String task) {
         return limitsOf(task)
                 .filter(TaskLimit::ordered)
                 .flatMap(limit -> limit.tasks().stream())
@@ -65,52 +71,54 @@ final class LimitUsage {
                 .toList();
     }
 
-    /** Returns a positive number that changes with the limits that can make a lane of the task sleep. */
-    long fingerprint(String task) {
+    /** Returns a hash that changes with the limits that can make a lane of the task sleep. */
+    public String fingerprint(String task) {
         List<String> causes = limitsOf(task)
                 .map(limit -> (limit.ordered() ? limit.tasks().toString() : "")
                         + (limit.perKey() && limit.rate() != null ? limit.name() + "/" + interval(limit) : ""))
                 .filter(cause -> !cause.isEmpty())
                 .sorted()
                 .toList();
-        return 1 + Long.parseLong(KeyHash.of(causes.toString()).substring(0, 15), 16);
+        return KeyHash.of(causes.toString());
     }
 
     /** Returns the ids of the rates that apply to the task. Their last starts must be added before any question about the key. */
-    List<String> rateIds(String task, String key) {
+    public List<RateId> rateIds(String task, String key) {
         return ratesOf(task).map(limit -> rateId(limit, key)).toList();
     }
 
-    boolean hasLastStart(String rateId) {
+    public boolean hasLastStart(RateId rateId) {
         return lastStarts.containsKey(rateId);
     }
 
-    void addLastStart(String rateId, long at) {
-        lastStarts.put(rateId, at < 0 || at > now + MAX_CLOCK_STEP ? 0 : at);
+    public void addLastStart(RateId rateId, Instant at) {
+        lastStarts.put(rateId, micros(at) > now + MAX_CLOCK_STEP ? 0 : micros(at));
     }
 
-    void addHeld(String task, String key) {
+    public void addHeld(String task, String key) {
         limitsOf(task).forEach(limit -> {
             held(limit).merge(key, 1, Integer::sum);
             held(limit).merge(ALL_KEYS, 1, Integer::sum);
         });
     }
 
-    void addStart(String task, String key) {
+    public void addStart(String task, String key) {
         addHeld(task, key);
         ratesOf(task).forEach(limit -> {
             long at = nextStart(limit, key);
             lastStarts.put(rateId(limit, key), at);
-            newStarts.put(rateId(limit, key), new LastStart(at, at + interval(limit) + tolerance(rate(limit))));
+            newStarts.put(
+                    rateId(limit, key),
+                    new LastStart(instant(at), instant(at + interval(limit) + tolerance(rate(limit)))));
         });
     }
 
-    Map<String, LastStart> newStarts() {
+    public Map<RateId, LastStart> newStarts() {
         return newStarts;
     }
 
     /** Returns an upper bound for the number of keys that {@link #isFull} reports for the task. */
-    int fullKeys(String task) {
+    public int fullKeys(String task) {
         return limitsOf(task)
                 .filter(limit -> limit.ordered() || limit.perKey() && limit.concurrency() > 0)
                 .mapToInt(limit -> held(limit).size())
@@ -118,7 +126,7 @@ final class LimitUsage {
     }
 
     /** Returns how many tasks of the queue may start, not counting the limits of single keys. */
-    int available(TaskQueue queue) {
+    public int available(TaskQueue queue) {
         if (!queue.keyed()) {
             return available(queue.task(), Lane.NO_KEY);
         }
@@ -130,22 +138,28 @@ final class LimitUsage {
     }
 
     /** Returns how many tasks of the key may start. */
-    int available(String task, String key) {
+    public int available(String task, String key) {
         return min(limitsOf(task).map(limit -> Math.min(freeSlots(limit, key), starts(limit, key))));
     }
 
+    /** Returns whether a claimed task must finish before another task of this name may start, whatever its key. */
+    public boolean isFull(String task) {
+        return limitsOf(task).anyMatch(limit -> !limit.perKey() && freeSlots(limit) == 0);
+    }
+
     /** Returns whether a claimed task must finish before another task of the key may start. */
-    boolean isFull(String task, String key) {
+    public boolean isFull(String task, String key) {
         return limitsOf(task).anyMatch(limit -> freeSlots(limit, key) == 0);
     }
 
-    /** Returns the time from which the rates of the key allow a start. */
-    long nextStartOfKey(String task, String key) {
-        return ratesOf(task)
+    /** Returns the first millisecond in which the rates of the key allow a start. */
+    public Instant nextStartOfKey(String task, String key) {
+        long next = ratesOf(task)
                 .filter(TaskLimit::perKey)
                 .mapToLong(limit -> nextStart(limit, key))
                 .max()
                 .orElse(0);
+        return Instant.ofEpochMilli((next + 999) / 1000);
     }
 
     private int freeSlots(TaskLimit limit) {
@@ -207,8 +221,16 @@ final class LimitUsage {
         return Duration.ofNanos(1000 * Math.max(0, interval(rate) - tolerance(rate) / 2));
     }
 
-    private static String rateId(TaskLimit limit, String key) {
-        return KeyHash.of(limit.name() + "\n" + (limit.perKey() ? key : ALL_KEYS));
+    private static RateId rateId(TaskLimit limit, String key) {
+        return new RateId(limit.name(), limit.perKey(), limit.perKey() ? key : Lane.NO_KEY);
+    }
+
+    private static long micros(Instant time) {
+        return time.getEpochSecond() * 1_000_000 + time.getNano() / 1000;
+    }
+
+    private static Instant instant(long micros) {
+        return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
     }
 
     private static int min(Stream<Integer> values) {

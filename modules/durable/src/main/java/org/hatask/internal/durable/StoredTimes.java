@@ -13,6 +13,14 @@ public final class StoredTimes {
 
     private StoredTimes() {}
 
+    public static Instant earlier(Instant one, Instant other) {
+        return one.isBefore(other) ? one : other;
+    }
+
+    public static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
+    }
+
     /**
      * Truncates the time to milliseconds.
      *

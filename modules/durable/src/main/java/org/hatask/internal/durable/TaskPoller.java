@@ -175,7 +175,7 @@ final class TaskPoller {
                 : null;
         ClaimRequest request = new ClaimRequest(
                 holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches, effective, overdueBefore);
-        List<TaskRecord> records = store.claim(request);
+        List<TaskRecord> records = store.claim(request, pacer::retrySoon);
         lastClaimWasFull = records.size() == atMost;
         successfulClaims += records.isEmpty() ? 0 : 1;
         records.forEach(record -> track(worker, record, effective, overdueBefore));

@@ -11,12 +11,6 @@ public record TaskQueue(String task, String signature, int priority, boolean key
         return new TaskQueue(task.task(), task.signature(), task.flow().priority(), Lane.hasKey(task.flow()));
     }
 
-    /** Returns 16 hexadecimal digits that stand for the queue. */
-    public String id() {
-        return KeyHash.of(task + "\n" + signature + "\n" + priority + "\n" + keyed)
-                .substring(0, 16);
-    }
-
     /** Returns the {@linkplain ClaimRequest#order order of the request} for records. The id breaks ties. */
     public static Comparator<TaskRecord> claimOrder(ClaimRequest request) {
         return request.<TaskRecord>order(task -> task.flow().priority(), TaskRecord::dueAt)

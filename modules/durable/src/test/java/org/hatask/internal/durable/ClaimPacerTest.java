@@ -64,6 +64,17 @@ class ClaimPacerTest {
     }
 
     @Test
+    void busyLocksCauseOneMoreRound() {
+        pacer.retrySoon();
+        advanceTo(1);
+        pacer.retrySoon();
+
+        advanceTo(10_000);
+
+        assertThat(claimMillis).containsExactly(5L);
+    }
+
+    @Test
     void theNextStartOfARateIsTriedFourTimes() {
         pacer.expectStart(Duration.ofMillis(100));
 

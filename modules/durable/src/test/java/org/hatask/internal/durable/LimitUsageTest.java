@@ -22,12 +22,12 @@ class LimitUsageTest {
         List<TaskLimit> limits = List.of(new TaskLimit("api", Set.of("mail"), 0, rate, false, false));
         Random random = new Random(1);
         List<Long> starts = new ArrayList<>();
-        long lastStart = 0;
+        Instant lastStart = Instant.EPOCH;
         int periods = 10;
 
         for (long now = 100_000; now < 100_000 + periods * periodMillis; now += 10 + random.nextInt(30)) {
             LimitUsage usage = new LimitUsage(limits, Instant.ofEpochMilli(now));
-            String id = usage.rateIds("mail", Lane.NO_KEY).get(0);
+            LimitUsage.RateId id = usage.rateIds("mail", Lane.NO_KEY).get(0);
             usage.addLastStart(id, lastStart);
             while (usage.available("mail", Lane.NO_KEY) > 0) {
                 usage.addStart("mail", Lane.NO_KEY);

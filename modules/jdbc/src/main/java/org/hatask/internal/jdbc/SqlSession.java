@@ -7,6 +7,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -156,6 +157,9 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
             return pad(list.stream().map(this::toJdbcValue).toList());
         } else if (value instanceof Instant time) {
             return SqlTimes.parameter(time, database());
+        } else if (value instanceof SqlParameterValue typed && typed.getSqlType() == Types.TIMESTAMP) {
+            // Spring applies the type of a null in the first row of a batch to the times in the other rows.
+            return nullable(null, database() == Database.MYSQL ? Types.VARCHAR : Types.TIMESTAMP_WITH_TIMEZONE);
         } else if (value instanceof Instant[] times) {
             return Stream.of(times).map(SqlTimes::arrayElement).toArray(String[]::new);
         } else if (value instanceof String[] texts) {

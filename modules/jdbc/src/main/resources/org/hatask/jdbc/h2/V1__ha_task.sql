@@ -44,7 +44,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR,
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  VARCHAR,
-    lane             VARCHAR,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END),
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
@@ -65,7 +64,7 @@ CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_h
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, lane, due_at, place);
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, priority, ready_at, place);
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place);
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state_group, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);
@@ -146,63 +145,57 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 );
 
--- The names of the paused tasks. Workers do not claim tasks with these names.
-CREATE TABLE IF NOT EXISTS ha_task_paused (
+-- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
+CREATE TABLE IF NOT EXISTS ha_control (
     cluster          VARCHAR NOT NULL,
-    task             VARCHAR NOT NULL,
-    PRIMARY KEY (cluster, task)
-);
-
--- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
-CREATE TABLE IF NOT EXISTS ha_task_override (
-    cluster          VARCHAR NOT NULL,
-    limit_name       VARCHAR NOT NULL,
-    concurrency      INTEGER,
-    rate_count       INTEGER,
-    rate_period      BIGINT,
-    PRIMARY KEY (cluster, limit_name)
+    name             VARCHAR NOT NULL,
+    paused           BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of this name may not start
+    concurrency      INTEGER,                        -- set by an operator, or null for the declared value
+    rate_count       INTEGER,                        -- starts per period, set in the same way
+    rate_period_ms   BIGINT,
+    PRIMARY KEY (cluster, name)
 );
 
 -- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
 CREATE TABLE IF NOT EXISTS ha_task_lane (
     cluster          VARCHAR NOT NULL,
-    key_hash         VARCHAR NOT NULL,
-    queue            VARCHAR NOT NULL,
-    turn             BIGINT NOT NULL,
-    due_at           BIGINT NOT NULL,
-    limits           BIGINT NOT NULL,
-    PRIMARY KEY (cluster, key_hash, queue)
+    key_hash         VARCHAR NOT NULL,               -- empty for the tasks without a key
+    task             VARCHAR NOT NULL,
+    priority         INTEGER NOT NULL,
+    turn_at          TIMESTAMP(6) WITH TIME ZONE,    -- from when claims visit the lane, or null while it is blocked
+    due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL, -- of the first task
+    blocked_by       VARCHAR,                        -- the name of an earlier task in the order of the key
+    limits_hash      VARCHAR,                        -- of the limits that delay or block the lane
+    PRIMARY KEY (cluster, key_hash, task, priority)
 );
-CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, queue, turn);
-CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, queue, limits);
+CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, task, priority, turn_at);
+CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, task, priority, limits_hash);
 
 -- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
 CREATE TABLE IF NOT EXISTS ha_task_signal (
     cluster          VARCHAR NOT NULL,
     id               BIGINT GENERATED ALWAYS AS IDENTITY,
-    lane             VARCHAR NOT NULL,
-    due_at           BIGINT,
-    ready_at         BIGINT NOT NULL,
+    key_hash         VARCHAR NOT NULL,
+    task             VARCHAR NOT NULL,
+    priority         INTEGER NOT NULL,
+    due_at           TIMESTAMP(3) WITH TIME ZONE,    -- of the task, or null if the task no longer waits
+    ready_at         TIMESTAMP(3) WITH TIME ZONE NOT NULL, -- from when the change can let a task start
     PRIMARY KEY (id)
 );
-CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
-CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, ready_at DESC);
+CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, task, priority, key_hash);
+CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, task, ready_at DESC);
 
--- The last start under each rate limit, in microseconds since 1970.
+-- The last start under each rate limit.
 CREATE TABLE IF NOT EXISTS ha_task_rate (
     cluster          VARCHAR NOT NULL,
-    rate             VARCHAR NOT NULL,
-    last_start       BIGINT NOT NULL,
-    keep_until       BIGINT NOT NULL,
-    PRIMARY KEY (cluster, rate)
+    limit_name       VARCHAR NOT NULL,
+    key_hash         VARCHAR NOT NULL,               -- empty without a key
+    per_key          BOOLEAN NOT NULL,
+    last_start_at    TIMESTAMP(6) WITH TIME ZONE NOT NULL,
+    keep_until       TIMESTAMP(6) WITH TIME ZONE NOT NULL,
+    PRIMARY KEY (cluster, limit_name, key_hash, per_key)
 );
 CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_until);
-
--- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
-CREATE TABLE IF NOT EXISTS ha_task_lock (
-    cluster          VARCHAR NOT NULL,
-    PRIMARY KEY (cluster)
-);
 
 -- Schedules. Each run is a task, whose schedule_id is the id of its schedule.
 CREATE TABLE IF NOT EXISTS ha_schedule (

@@ -46,7 +46,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR(255),
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
-    lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin,
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
@@ -64,7 +63,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_expires (cluster, outdated_at),
     INDEX ha_task_held (cluster, worker),
     INDEX ha_task_ended (cluster, ended_at),
-    INDEX ha_task_in_lane (cluster, lane, due_at, place),
+    INDEX ha_task_in_lane (cluster, key_hash, task, priority, ready_at, place),
     INDEX ha_task_order (cluster, key_hash, task, open_place),
     INDEX ha_task_failed (cluster, failed_task, failed_at),
     INDEX ha_task_in_batch (batch_id, batch_index),
@@ -147,63 +146,57 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- The names of the paused tasks. Workers do not claim tasks with these names.
-CREATE TABLE IF NOT EXISTS ha_task_paused (
+-- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
+CREATE TABLE IF NOT EXISTS ha_control (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    task             VARCHAR(255) NOT NULL,
-    PRIMARY KEY (cluster, task)
-) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
-
--- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
-CREATE TABLE IF NOT EXISTS ha_task_override (
-    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    limit_name       VARCHAR(255) NOT NULL,
-    concurrency      INTEGER,
-    rate_count       INTEGER,
-    rate_period      BIGINT,
-    PRIMARY KEY (cluster, limit_name)
+    name             VARCHAR(255) NOT NULL,
+    paused           BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of this name may not start
+    concurrency      INTEGER,                        -- set by an operator, or null for the declared value
+    rate_count       INTEGER,                        -- starts per period, set in the same way
+    rate_period_ms   BIGINT,
+    PRIMARY KEY (cluster, name)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
 CREATE TABLE IF NOT EXISTS ha_task_lane (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    queue            VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    turn             BIGINT NOT NULL,
-    due_at           BIGINT NOT NULL,
-    limits           BIGINT NOT NULL,
-    INDEX ha_task_lane_turn (cluster, queue, turn),
-    INDEX ha_task_lane_limits (cluster, queue, limits),
-    PRIMARY KEY (cluster, key_hash, queue)
-) ENGINE = InnoDB;
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL, -- empty for the tasks without a key
+    task             VARCHAR(255) NOT NULL,
+    priority         INTEGER NOT NULL,
+    turn_at          DATETIME(6),                    -- from when claims visit the lane, or null while it is blocked
+    due_at           DATETIME(3) NOT NULL,           -- of the first task
+    blocked_by       VARCHAR(255),                   -- the name of an earlier task in the order of the key
+    limits_hash      VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin, -- of the limits that delay or block the lane
+    INDEX ha_task_lane_turn (cluster, task, priority, turn_at),
+    INDEX ha_task_lane_limits (cluster, task, priority, limits_hash),
+    PRIMARY KEY (cluster, key_hash, task, priority)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
 CREATE TABLE IF NOT EXISTS ha_task_signal (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               BIGINT NOT NULL AUTO_INCREMENT,
-    lane             VARCHAR(48) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    due_at           BIGINT,
-    ready_at         BIGINT NOT NULL,
-    INDEX ha_task_signal_lane (cluster, lane),
-    INDEX ha_task_signal_ready (cluster, ready_at),
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    task             VARCHAR(255) NOT NULL,
+    priority         INTEGER NOT NULL,
+    due_at           DATETIME(3),                    -- of the task, or null if the task no longer waits
+    ready_at         DATETIME(3) NOT NULL,           -- from when the change can let a task start
+    INDEX ha_task_signal_lane (cluster, task, priority, key_hash),
+    INDEX ha_task_signal_ready (cluster, task, ready_at),
     PRIMARY KEY (id)
-) ENGINE = InnoDB;
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- The last start under each rate limit, in microseconds since 1970.
+-- The last start under each rate limit.
 CREATE TABLE IF NOT EXISTS ha_task_rate (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    rate             VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    last_start       BIGINT NOT NULL,
-    keep_until       BIGINT NOT NULL,
+    limit_name       VARCHAR(255) NOT NULL,
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL, -- empty without a key
+    per_key          BOOLEAN NOT NULL,
+    last_start_at    DATETIME(6) NOT NULL,
+    keep_until       DATETIME(6) NOT NULL,
     INDEX ha_task_rate_expiry (cluster, keep_until),
-    PRIMARY KEY (cluster, rate)
-) ENGINE = InnoDB;
-
--- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
-CREATE TABLE IF NOT EXISTS ha_task_lock (
-    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    PRIMARY KEY (cluster)
-) ENGINE = InnoDB;
+    PRIMARY KEY (cluster, limit_name, key_hash, per_key)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- Schedules. Each run is a task, whose schedule_id is the id of its schedule. Times are in UTC.
 CREATE TABLE IF NOT EXISTS ha_schedule (

@@ -46,7 +46,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           TEXT COLLATE "C",
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
-    lane             TEXT COLLATE "C",
     open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
         AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
     ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
@@ -66,7 +65,8 @@ CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_ha
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, lane, due_at, place) WHERE lane IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, priority, ready_at, place)
+    WHERE key_hash IS NOT NULL AND ready_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
 -- Finds the tasks of a key for operators. COALESCE and the last condition keep the planner from confusing this index with the others.
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, COALESCE(state_group, ''), submitted_at, id)
@@ -153,63 +153,57 @@ CREATE TABLE IF NOT EXISTS ha_task_worker (
     PRIMARY KEY (cluster, worker)
 );
 
--- The names of the paused tasks. Workers do not claim tasks with these names.
-CREATE TABLE IF NOT EXISTS ha_task_paused (
+-- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
+CREATE TABLE IF NOT EXISTS ha_control (
     cluster          TEXT COLLATE "C" NOT NULL,
-    task             TEXT COLLATE "C" NOT NULL,
-    PRIMARY KEY (cluster, task)
-);
-
--- The values that operators have set for limits. Null keeps the declared value. rate_period is in milliseconds.
-CREATE TABLE IF NOT EXISTS ha_task_override (
-    cluster          TEXT COLLATE "C" NOT NULL,
-    limit_name       TEXT COLLATE "C" NOT NULL,
-    concurrency      INTEGER,
-    rate_count       INTEGER,
-    rate_period      BIGINT,
-    PRIMARY KEY (cluster, limit_name)
+    name             TEXT COLLATE "C" NOT NULL,
+    paused           BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of this name may not start
+    concurrency      INTEGER,                        -- set by an operator, or null for the declared value
+    rate_count       INTEGER,                        -- starts per period, set in the same way
+    rate_period_ms   BIGINT,
+    PRIMARY KEY (cluster, name)
 );
 
 -- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.
 CREATE TABLE IF NOT EXISTS ha_task_lane (
     cluster          TEXT COLLATE "C" NOT NULL,
-    key_hash         TEXT COLLATE "C" NOT NULL,
-    queue            TEXT COLLATE "C" NOT NULL,
-    turn             BIGINT NOT NULL,
-    due_at           BIGINT NOT NULL,
-    limits           BIGINT NOT NULL,
-    PRIMARY KEY (cluster, key_hash, queue)
+    key_hash         TEXT COLLATE "C" NOT NULL,      -- empty for the tasks without a key
+    task             TEXT COLLATE "C" NOT NULL,
+    priority         INTEGER NOT NULL,
+    turn_at          TIMESTAMPTZ(6),                 -- from when claims visit the lane, or null while it is blocked
+    due_at           TIMESTAMPTZ(3) NOT NULL,        -- of the first task
+    blocked_by       TEXT COLLATE "C",               -- the name of an earlier task in the order of the key
+    limits_hash      TEXT COLLATE "C",               -- of the limits that delay or block the lane
+    PRIMARY KEY (cluster, key_hash, task, priority)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, queue, turn) WHERE turn >= 0;
-CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, queue, limits) WHERE limits > 0;
+CREATE INDEX IF NOT EXISTS ha_task_lane_turn ON ha_task_lane (cluster, task, priority, turn_at) WHERE turn_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_lane_limits ON ha_task_lane (cluster, task, priority, limits_hash) WHERE limits_hash IS NOT NULL;
 
 -- Changes of tasks with a key that have not been applied to the lanes yet. The id must only increase: it orders the tasks.
 CREATE TABLE IF NOT EXISTS ha_task_signal (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               BIGINT GENERATED ALWAYS AS IDENTITY,
-    lane             TEXT COLLATE "C" NOT NULL,
-    due_at           BIGINT,
-    ready_at         BIGINT NOT NULL,
+    key_hash         TEXT COLLATE "C" NOT NULL,
+    task             TEXT COLLATE "C" NOT NULL,
+    priority         INTEGER NOT NULL,
+    due_at           TIMESTAMPTZ(3),                 -- of the task, or null if the task no longer waits
+    ready_at         TIMESTAMPTZ(3) NOT NULL,        -- from when the change can let a task start
     PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, lane);
-CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, ready_at) WHERE ready_at >= 0;
+CREATE INDEX IF NOT EXISTS ha_task_signal_lane ON ha_task_signal (cluster, task, priority, key_hash);
+CREATE INDEX IF NOT EXISTS ha_task_signal_ready ON ha_task_signal (cluster, task, ready_at);
 
--- The last start under each rate limit, in microseconds since 1970.
+-- The last start under each rate limit.
 CREATE TABLE IF NOT EXISTS ha_task_rate (
     cluster          TEXT COLLATE "C" NOT NULL,
-    rate             TEXT COLLATE "C" NOT NULL,
-    last_start       BIGINT NOT NULL,
-    keep_until       BIGINT NOT NULL,
-    PRIMARY KEY (cluster, rate)
+    limit_name       TEXT COLLATE "C" NOT NULL,
+    key_hash         TEXT COLLATE "C" NOT NULL,      -- empty without a key
+    per_key          BOOLEAN NOT NULL,
+    last_start_at    TIMESTAMPTZ(6) NOT NULL,
+    keep_until       TIMESTAMPTZ(6) NOT NULL,
+    PRIMARY KEY (cluster, limit_name, key_hash, per_key)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_until) WHERE keep_until >= 0;
-
--- One row for each cluster, which is locked while a node claims tasks with a key or a limit.
-CREATE TABLE IF NOT EXISTS ha_task_lock (
-    cluster          TEXT COLLATE "C" NOT NULL,
-    PRIMARY KEY (cluster)
-);
+CREATE INDEX IF NOT EXISTS ha_task_rate_expiry ON ha_task_rate (cluster, keep_until) WHERE keep_until > '-infinity';
 
 -- Schedules. Each run is a task, whose schedule_id is the id of its schedule.
 CREATE TABLE IF NOT EXISTS ha_schedule (

@@ -2,7 +2,9 @@ package org.hatask.internal.durable.model;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -80,12 +82,28 @@ public record ClaimRequest(
                         || limits.stream().anyMatch(limit -> limit.tasks().contains(task)));
     }
 
+    /** Returns the limits that apply to any of these task names. */
+    public List<TaskLimit> limitsOf(Set<String> names) {
+        return limits.stream()
+                .filter(limit -> !Collections.disjoint(limit.tasks(), names))
+                .toList();
+    }
+
+    /** Returns the request for some of the names, and for at most this many tasks. */
+    public ClaimRequest narrowedTo(Set<String> names, int count) {
+        Map<String, Claimable> wanted = new HashMap<>(tasks);
+        wanted.keySet().retainAll(names);
+        return new ClaimRequest(holder, wanted, leaveToOthers, count, inAdvance, limitsOf(names), overdueBefore);
+    }
+
+    public boolean isOverdue(Instant dueAt) {
+        return overdueBefore != null && dueAt.isBefore(overdueBefore);
+    }
+
     /** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
     public <T> Comparator<T> order(ToIntFunction<T> priority, Function<T, Instant> dueAt) {
         return Comparator.<T>comparingInt(
-                        task -> overdueBefore != null && dueAt.apply(task).isBefore(overdueBefore)
-                                ? Integer.MIN_VALUE
-                                : -priority.applyAsInt(task))
+                        task -> isOverdue(dueAt.apply(task)) ? Integer.MIN_VALUE : -priority.applyAsInt(task))
                 .thenComparing(dueAt);
     }
 

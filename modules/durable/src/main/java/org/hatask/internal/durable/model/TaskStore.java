@@ -115,7 +115,16 @@ public interface TaskStore extends AutoCloseable {
      *
      * @return the claimed tasks; empty if the worker is not registered
      */
-    List<TaskRecord> claim(ClaimRequest request);
+    default List<TaskRecord> claim(ClaimRequest request) {
+        return claim(request, () -> {});
+    }
+
+    /**
+     * Claims tasks like {@link #claim(ClaimRequest)}. A claim never waits for the lock of a limit.
+     *
+     * @param retrySoon runs on the calling thread if the claim has left out tasks because another claim holds their lock for a moment
+     */
+    List<TaskRecord> claim(ClaimRequest request, Runnable retrySoon);
 
     // Flow control
 

@@ -95,7 +95,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text("lane", LaneTables::laneColumn),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
             text("running_attempt", Column::runningAttempt));
 
@@ -104,7 +103,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
-            .filter(column -> !List.of("lane", "worker", "running_attempt").contains(column.name))
+            .filter(column -> !List.of("worker", "running_attempt").contains(column.name))
             .toList();
 
     /** The columns that hold the application's data. */

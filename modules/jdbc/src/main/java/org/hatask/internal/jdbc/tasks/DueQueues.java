@@ -35,7 +35,7 @@ final class DueQueues {
                 SELECT w.*, %s AS ready_level, CAST(NULL AS int8) AS ready_at
                 FROM unnest((SELECT CAST(:tasks AS text[])), (SELECT CAST(:signatures AS text[])))
                      WITH ORDINALITY w (task, signature, number)
-                WHERE task NOT IN (SELECT p.task FROM {paused} p WHERE p.cluster = {cluster})
+                WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused)
                 UNION ALL
                 SELECT w.task, w.signature, w.number, h.* FROM heads w, LATERAL ({first 1 SELECT ready_level, ready_at FROM {tasks}
                     WHERE cluster = {cluster} AND task = w.task AND signature_hash = hashtext(w.signature)

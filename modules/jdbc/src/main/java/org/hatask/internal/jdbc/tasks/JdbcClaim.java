@@ -129,7 +129,7 @@ final class JdbcClaim {
                               WITH ORDINALITY w (task, signature, number)
                 JOIN unnest((SELECT CAST(:startTasks AS text[])), (SELECT CAST(:startLevels AS int4[])),
                             (SELECT CAST(:startTimes AS int8[]))) s (task, ready_level, ready_at) USING (task)
-                WHERE task NOT IN (SELECT p.task FROM {paused} p WHERE p.cluster = {cluster}))
+                WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused))
             """ + CLAIM_FROM_HEADS;
 
     /** Reads a window of the range number {@code #}, without locks. */

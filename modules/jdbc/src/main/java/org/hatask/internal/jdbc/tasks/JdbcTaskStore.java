@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.BatchState;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.ClaimDispatcher;
 import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ReservedConnections;
@@ -83,13 +82,6 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
             "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {nowMillis} AND {nowMillis} <= :latest";
     private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
 
-    private static final String PAUSE = """
-            INSERT INTO {paused} (cluster, task) VALUES ({cluster}, :task)
-            {postgresql ON CONFLICT (cluster, task) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE task = task}
-            """;
-
-    private static final String RESUME = "DELETE FROM {paused} WHERE cluster = {cluster} AND task = :task";
-
     private static final String HELD_BY = """
             SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index held}
             -- For an equality, PostgreSQL reads the whole table if it estimates that the value is common.
@@ -128,9 +120,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private final TaskQueries queries;
     private final CorruptRowQuarantine quarantine;
     private final EncryptionKeyScan keyScan;
-    private final OverrideTable overrides;
+    private final ControlTable control;
     private final ActivityTable activity;
-    private final JdbcFlowControl flowControl;
+    private final LaneMaintenance laneMaintenance;
     private final ScheduleTable schedules;
     private final BatchTables batches;
     private final BatchQueries batchQueries;
@@ -179,13 +171,10 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
         schedules = new ScheduleTable(connections, transaction, updates);
         keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), schedules, System::nanoTime) : reserved.keyScan;
         vacuum = forWorker ? new VacuumWatch(pools.requests()) : reserved.vacuum;
-        overrides = new OverrideTable(connections);
+        control = new ControlTable(connections);
         activity = new ActivityTable(connections);
-        flowControl = new JdbcFlowControl(connections, quarantine);
-        claims = new ClaimDispatcher(
-                request -> connections.runAutoCommit(session -> DueQueues.find(session, request)),
-                this::claimPlain,
-                flowControl::claim);
+        laneMaintenance = new LaneMaintenance(connections);
+        claims = new ClaimDispatcher(connections, quarantine, this::claimPlain);
         queries = new TaskQueries(connections, quarantine);
         batches = new BatchTables(connections, updates);
         batchQueries = new BatchQueries(connections, quarantine);
@@ -441,8 +430,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     }
 
     @Override
-    public List<TaskRecord> claim(ClaimRequest request) {
-        return request.tasks().isEmpty() ? List.of() : claims.claim(request);
+    public List<TaskRecord> claim(ClaimRequest request, Runnable retrySoon) {
+        return request.tasks().isEmpty() ? List.of() : claims.claim(request, retrySoon);
     }
 
     private List<TaskRecord> claimPlain(ClaimRequest request) {
@@ -466,7 +455,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     @Override
     public boolean runMaintenance() {
         boolean hasMore = history.moveFinished();
-        return flowControl.runMaintenance() || hasMore;
+        return laneMaintenance.run() || hasMore;
     }
 
     @Override
@@ -502,12 +491,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     @Override
     public Map<String, LimitOverride> limitOverrides() {
-        return overrides.read();
+        return control.overrides();
     }
 
     @Override
     public void overrideLimit(String name, @Nullable LimitOverride override) {
-        overrides.write(name, override);
+        control.setOverride(name, override);
     }
 
     // Batches
@@ -566,15 +555,12 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     @Override
     public void pause(String task) {
-        connections.runInTransaction(session -> {
-            session.database().insertIfAbsent(session.connection(), () -> session.update(PAUSE, Map.of("task", task)));
-            return task;
-        });
+        control.setPaused(task, true);
     }
 
     @Override
     public void resume(String task) {
-        connections.runAutoCommit(session -> session.update(RESUME, Map.of("task", task)));
+        control.setPaused(task, false);
     }
 
     @Override

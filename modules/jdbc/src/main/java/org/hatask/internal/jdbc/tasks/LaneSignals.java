@@ -1,22 +1,29 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads <em>signals</em>. A transaction that changes a task with a key inserts a signal, and the next holder of the {@link
- * FlowLock} applies the signal to the {@linkplain Lane lanes} of the key. Writers only insert, so they wait neither for each other nor
+ * Writes and reads <em>signals</em>. A transaction that changes a task with a key inserts a signal, and the next holder of its
+ * name's lock applies the signal to the {@linkplain Lane lanes} of the key. Writers only insert, so they wait neither for each other nor
  * for a claim. The increasing id of a signal also provides the <em>positions</em> of new tasks, which define their order.
  */
 final class LaneSignals {
@@ -27,42 +34,54 @@ final class LaneSignals {
     private static final int PAGE = 128;
     private static final int PAGES = 4;
 
-    /** A page with more lanes than this has found enough work for its queue. */
-    private static final int MANY_LANES = 16;
-
-    private static final int QUEUE_DIGITS = 16;
-
-    /** The column {@code ready_at} is the time from which the signal can let a task start. */
     private static final String INSERT = """
-            INSERT INTO {signals} (cluster, lane, due_at, ready_at) VALUES ({cluster}, :lane, :dueAt, GREATEST({nowMillis}, :notBefore))
-            """;
+            INSERT INTO {signals} (cluster, %s, due_at, ready_at)
+            VALUES ({cluster}, :key, :task, :priority, :dueAt, GREATEST({now}, :notBefore))
+            """.formatted(LaneTable.ID);
 
     private static final String INSERT_WITH_ID =
             "{h2 SELECT id FROM FINAL TABLE (}" + INSERT + "{h2 )}{postgresql  RETURNING id}";
 
-    private static final String NEXT_PAGE = """
-            {first %s SELECT id, lane, due_at FROM {signals} {index signal_lane}
-             WHERE cluster = {cluster} AND lane > :after ORDER BY {h2 cluster,} lane}
-            """.formatted(PAGE);
+    private static final String NEXT_NAME = """
+            {first 1 SELECT task FROM {signals} {index signal_lane} WHERE cluster = {cluster} AND task > :after ORDER BY {h2 cluster,} task}
+            """;
 
-    /** The condition {@code ready_at >= 0} selects the partial index of PostgreSQL. */
+    private static final String COLUMNS = "id, %s, due_at FROM {signals}".formatted(LaneTable.ID);
+
+    private static final String OF_NAME = """
+            {first %s SELECT %s {index signal_lane}
+             WHERE cluster = {cluster} AND task = :task ORDER BY {h2 cluster, task,} priority, key_hash}
+            """.formatted(SqlSession.MAX_LIST, COLUMNS);
+
+    private static final String NEXT_KEYS = """
+            {first %s SELECT %s {index signal_lane}
+             WHERE cluster = {cluster} AND task = :task AND priority = :priority AND key_hash > :after
+             ORDER BY {h2 cluster, task, priority,} key_hash}
+            """.formatted(PAGE, COLUMNS);
+
     private static final String NEWEST_READY = """
-            {first %s SELECT id, lane, due_at FROM {signals} {index signal_ready}
-             WHERE cluster = {cluster} AND ready_at >= 0 AND ready_at <= :until ORDER BY {h2 cluster,} ready_at DESC}
-            """.formatted(PAGE);
+            ({first %s SELECT # AS slot, %s {index signal_ready}
+              WHERE cluster = {cluster} AND task = :task# AND ready_at <= {now} ORDER BY {h2 cluster, task,} ready_at DESC})
+            """.formatted(PAGE, COLUMNS);
 
     private static final String DELETE = "DELETE FROM {signals} WHERE id IN (:ids)";
 
     /** For a list, MySQL may also read other rows, and wait for the uncommitted signals of the application. */
     private static final String DELETE_ONE = "DELETE FROM {signals} WHERE id = :id";
 
-    /** @param dueAt the due time of a task that waits in the lane; null if the signal only wakes the lanes of the key */
-    record Signal(Lane.Id lane, @Nullable Long dueAt) {}
+    /** @param dueAt the due time of a task that waits in the lane; null after any other change */
+    record Signal(Lane.Id lane, @Nullable Instant dueAt) {}
 
-    private record Row(long id, String lane, @Nullable Long dueAt) {}
+    private record Row(long id, Signal signal) {
 
-    /** Where the next read continues, so that every lane is reached soon. Changed only under the {@link FlowLock}. */
-    private volatile String cursor = "";
+        static Row read(ResultSet row) throws SQLException {
+            Instant dueAt = SqlTimes.read(row, "due_at");
+            return new Row(row.getLong("id"), new Signal(LaneTable.id(row), dueAt));
+        }
+    }
+
+    /** The key after which the next read of each queue continues, so that every key is reached soon. */
+    private final Map<TaskQueue, String> cursors = new ConcurrentHashMap<>();
 
     /** Inserts the signals for these new records of tasks. */
     static void write(SqlSession session, List<TaskRecord> tasks) throws SQLException {
@@ -96,21 +115,20 @@ final class LaneSignals {
     }
 
     private static List<Signal> signals(List<TaskRecord> tasks) {
-        Map<Lane.Id, Signal> signals = new HashMap<>();
+        Set<Signal> signals = new HashSet<>();
+        Map<Lane.Id, Instant> dueTimes = new HashMap<>();
         for (TaskRecord task : tasks) {
-            if (Lane.isWokenBy(task)) {
-                Signal signal = new Signal(
-                        Lane.Id.of(task), Lane.contains(task) ? task.dueAt().toEpochMilli() : null);
-                signals.merge(
-                        signal.lane(),
-                        signal,
-                        (a, b) -> b.dueAt == null || a.dueAt != null && a.dueAt <= b.dueAt ? a : b);
+            if (Lane.contains(task)) {
+                dueTimes.merge(Lane.Id.of(task), task.dueAt(), StoredTimes::earlier);
+            } else if (Lane.isWokenBy(task)) {
+                signals.add(new Signal(Lane.Id.of(task), null));
             }
         }
-        return new ArrayList<>(signals.values());
+        dueTimes.forEach((lane, dueAt) -> signals.add(new Signal(lane, dueAt)));
+        return new ArrayList<>(signals);
     }
 
-    private static void insert(SqlSession session, List<Signal> signals) throws SQLException {
+    static void insert(SqlSession session, List<Signal> signals) throws SQLException {
         session.batch(INSERT, signals, LaneSignals::parameters);
     }
 
@@ -125,61 +143,68 @@ final class LaneSignals {
     }
 
     private static Map<String, ?> parameters(Signal signal) {
-        return Map.of(
-                "lane",
-                signal.lane().queue() + signal.lane().key(),
-                "dueAt",
-                SqlSession.nullable(signal.dueAt(), Types.BIGINT),
-                "notBefore",
-                Objects.requireNonNullElse(signal.dueAt(), 0L));
+        Map<String, Object> values = LaneTable.parameters(signal.lane());
+        values.put("dueAt", SqlSession.nullable(signal.dueAt(), Types.TIMESTAMP));
+        values.put("notBefore", Objects.requireNonNullElse(signal.dueAt(), Instant.EPOCH));
+        return values;
+    }
+
+    /** Returns the task names that have signals. */
+    static List<String> names(SqlSession session) throws SQLException {
+        List<String> names = new ArrayList<>();
+        List<String> next = List.of("");
+        while (!next.isEmpty()) {
+            next = session.query(NEXT_NAME, Map.of("after", next.get(0)), row -> row.getString("task"));
+            names.addAll(next);
+        }
+        return names;
+    }
+
+    /** Deletes and returns at most {@link SqlSession#MAX_LIST} signals of a locked name. */
+    static List<Signal> takeAny(SqlSession session, String task) throws SQLException {
+        return delete(session, session.query(OF_NAME, Map.of("task", task), Row::read));
     }
 
     /**
-     * Deletes a bounded number of signals, and adds them to the list. Starts with the newest signals that can let a task start now, so
-     * that these do not wait behind a backlog. Then reads by lane and skips ahead after each page, so that the signals of one key or one
-     * queue cannot hide the others.
-     *
-     * @return whether signals may be left
+     * Deletes and returns a bounded number of signals of the locked names. Starts with the newest signals that can let a task start now, so
+     * that these do not wait behind a backlog. If there is a backlog, also takes signals of each queue.
      */
-    boolean take(SqlSession session, Instant now, List<Signal> taken) throws SQLException {
-        takePage(session, NEWEST_READY, Map.of("until", now.toEpochMilli()), taken);
-        for (int page = 0; page < PAGES; page++) {
-            List<Row> rows = takePage(session, NEXT_PAGE, Map.of("after", cursor), taken);
-            if (rows.size() == PAGE) {
-                Row last = rows.get(PAGE - 1);
-                // The letter g follows all hexadecimal digits.
-                cursor = rows.stream().map(Row::lane).distinct().count() > MANY_LANES
-                        ? queueOf(last) + "g"
-                        : last.lane();
-            } else if (cursor.isEmpty()) {
-                return false;
-            } else {
-                cursor = "";
+    List<Signal> takeReady(SqlSession session, Set<String> names, List<TaskQueue> queues) throws SQLException {
+        Map<String, List<Row>> newest = SubqueryBatch.byItem(
+                session, NEWEST_READY, Map.of(), names.stream(), task -> Map.of("task", task), Row::read);
+        List<Signal> taken = new ArrayList<>();
+        for (List<Row> rows : newest.values()) {
+            taken.addAll(delete(session, rows));
+        }
+        for (TaskQueue queue : queues) {
+            if (newest.getOrDefault(queue.task(), List.of()).size() == PAGE) {
+                takeByKey(session, queue, taken);
             }
         }
-        return true;
+        return taken;
     }
 
-    private static List<Row> takePage(SqlSession session, String sql, Map<String, ?> parameters, List<Signal> taken)
-            throws SQLException {
-        List<Row> rows = session.query(
-                sql,
-                parameters,
-                row -> new Row(row.getLong("id"), row.getString("lane"), row.getObject("due_at", Long.class)));
-        for (Row row : rows) {
-            if (LaneTables.LANE.matcher(row.lane()).matches()) {
-                taken.add(new Signal(new Lane.Id(row.lane().substring(QUEUE_DIGITS), queueOf(row)), row.dueAt()));
+    /** Skips to the next key after each page, so that the signals of one key cannot hide the others. */
+    private void takeByKey(SqlSession session, TaskQueue queue, List<Signal> taken) throws SQLException {
+        for (int page = 0; page < PAGES; page++) {
+            Map<String, ?> parameters = Map.of(
+                    "task", queue.task(), "priority", queue.priority(), "after", cursors.getOrDefault(queue, ""));
+            List<Signal> signals = delete(session, session.query(NEXT_KEYS, parameters, Row::read));
+            taken.addAll(signals);
+            if (signals.size() == PAGE) {
+                cursors.put(queue, signals.get(PAGE - 1).lane().key());
+            } else if (cursors.remove(queue) == null) {
+                return;
             }
         }
+    }
+
+    private static List<Signal> delete(SqlSession session, List<Row> rows) throws SQLException {
         if (session.database() == Database.MYSQL) {
             session.batch(DELETE_ONE, rows, row -> Map.of("id", row.id()));
         } else if (!rows.isEmpty()) {
             session.update(DELETE, Map.of("ids", rows.stream().map(Row::id).toList()));
         }
-        return rows;
-    }
-
-    private static String queueOf(Row row) {
-        return row.lane().substring(0, Math.min(QUEUE_DIGITS, row.lane().length()));
+        return rows.stream().map(Row::signal).toList();
     }
 }

@@ -7,6 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
@@ -47,6 +51,21 @@ final class SubqueryBatch {
             }
         }
         return results;
+    }
+
+    /** Runs the query once for each of the distinct items, and returns the rows by item. */
+    static <K, T> Map<K, List<T>> byItem(
+            SqlSession session,
+            String query,
+            Map<String, ?> common,
+            Stream<K> items,
+            Function<K, Map<String, ?>> parameters,
+            SqlCallback<ResultSet, T> mapper)
+            throws SQLException {
+        List<K> distinct = items.distinct().toList();
+        List<List<T>> rows =
+                run(session, query, common, distinct.stream().map(parameters).toList(), mapper);
+        return IntStream.range(0, distinct.size()).boxed().collect(Collectors.toMap(distinct::get, rows::get));
     }
 
     private static String union(String query, List<? extends Map<String, ?>> sets, Map<String, Object> parameters) {

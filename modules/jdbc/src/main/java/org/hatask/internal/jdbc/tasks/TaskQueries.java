@@ -48,7 +48,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .thenComparing(IndexEntry::id)
             .reversed();
 
-    static final String SELECT_PAUSED_NAMES = "SELECT task FROM {paused} WHERE cluster = {cluster}";
+    static final String SELECT_PAUSED_NAMES = "SELECT name AS task FROM {control} WHERE cluster = {cluster} AND paused";
 
     /** Expects the parameters from {@link #after}. */
     private static final String NEXT_NAME = """

@@ -90,7 +90,9 @@ record TaskReplacement(
             LaneSignals.write(session, List.of(next));
             session.update(OVERWRITE_IN_PLACE, values);
         } else {
-            LaneSignals.write(session, List.of(owner));
+            if (Lane.hasKey(owner.flow())) {
+                LaneSignals.insert(session, List.of(new LaneSignals.Signal(Lane.Id.of(owner), null)));
+            }
             LaneSignals.writeWithPositions(session, List.of(next))
                     .values()
                     .forEach(place -> values.put(Column.POSITION, place));

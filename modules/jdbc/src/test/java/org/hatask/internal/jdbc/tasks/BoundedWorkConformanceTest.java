@@ -197,20 +197,19 @@ abstract class BoundedWorkConformanceTest {
             analyze();
         }
         Map<String, Object> halted = jdbc.queryForMap("SELECT * FROM ha_task_lane");
-        String queue = "'" + halted.get("queue") + "'";
-        insertKeyed("blocked", many, "'" + halted.get("key_hash") + "'", queue);
+        insertKeyed("blocked", many, "'" + halted.get("key_hash") + "'");
         String hash = database == Database.MYSQL ? "LEFT(SHA2(CONCAT('k', n), 256), 32)" : "MD5(CONCAT('k', n))";
-        insertKeyed("sleeping", many, hash, queue);
+        insertKeyed("sleeping", many, hash);
         insert(
                 "ha_task_history",
                 "failed",
                 many,
                 "FAILED",
                 Map.of("key_hash", hash, "place", "0", "ended_at", "0", "failed_at", "n"));
-        jdbc.execute("INSERT INTO ha_task_lane SELECT 'shop', %s, %s, %s, n, %s FROM %s"
-                .formatted(hash, queue, halted.get("turn"), halted.get("limits"), numbers(many)));
-        jdbc.execute("INSERT INTO ha_task_rate SELECT 'shop', %s, 0, %d FROM %s"
-                .formatted(hash, TOMORROW * 1000, numbers(many)));
+        jdbc.execute("INSERT INTO ha_task_lane SELECT 'shop', %s, 'mail', 0, NULL, '2020-01-01', 'mail', '%s' FROM %s"
+                .formatted(hash, halted.get("limits_hash"), numbers(many)));
+        jdbc.execute("INSERT INTO ha_task_rate SELECT 'shop', 'mail', %s, TRUE, '2020-01-01', '2999-01-01' FROM %s"
+                .formatted(hash, numbers(many)));
         if (statistics == Statistics.CURRENT) {
             analyze();
         }
@@ -224,8 +223,9 @@ abstract class BoundedWorkConformanceTest {
         measure("repair", 3000, TaskStore::runMaintenance);
         measure("claim after the repair", 5000, store -> assertThat(claimOrdered(store))
                 .isEmpty());
-        jdbc.execute("INSERT INTO ha_task_signal (cluster, lane, due_at, ready_at) SELECT 'shop', '%s%s', n, n FROM %s"
-                .formatted(halted.get("queue"), halted.get("key_hash"), numbers(many)));
+        jdbc.execute("INSERT INTO ha_task_signal (cluster, key_hash, task, priority, due_at, ready_at)"
+                + " SELECT 'shop', '%s', 'mail', 0, '2020-01-01', '2020-01-01' FROM %s"
+                        .formatted(halted.get("key_hash"), numbers(many)));
         measure("claim behind signals", 3000, store -> {
             store.submit(List.of(ordered(store, "newer")));
             assertThat(claimOrdered(store)).hasSize(1);
@@ -287,13 +287,8 @@ abstract class BoundedWorkConformanceTest {
                 .formatted(prefix, state, owner, checkAt, numbers(count)));
     }
 
-    private void insertKeyed(String prefix, int count, String keyHash, String queue) {
-        insert(
-                "ha_task",
-                prefix,
-                count,
-                "PENDING",
-                Map.of("key_hash", keyHash, "lane", "CONCAT(" + keyHash + ", " + queue + ")", "place", "n + 10000000"));
+    private void insertKeyed(String prefix, int count, String keyHash) {
+        insert("ha_task", prefix, count, "PENDING", Map.of("key_hash", keyHash, "place", "n + 10000000"));
     }
 
     private static TaskRecord ordered(TaskStore store, String key) {
@@ -387,8 +382,9 @@ abstract class BoundedWorkConformanceTest {
     }
 
     private void createTables() {
-        List.of("", "_history", "_key", "_worker", "_paused", "_lane", "_signal", "_rate", "_lock", "_batch")
+        List.of("", "_history", "_key", "_worker", "_lane", "_signal", "_rate", "_batch")
                 .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
+        jdbc.execute("DROP TABLE IF EXISTS ha_control");
         byte[] script = JdbcTaskStoreConformanceTest.settings()
                 .schema()
                 .script(database)

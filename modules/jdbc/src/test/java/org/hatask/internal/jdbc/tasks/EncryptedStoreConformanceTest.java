@@ -70,21 +70,9 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         store = open(Mode.ON, KEY);
-        Stream.of(
-                        "",
-                        "_history",
-                        "_key",
-                        "_worker",
-                        "_paused",
-                        "_override",
-                        "_lane",
-                        "_signal",
-                        "_rate",
-                        "_lock",
-                        "_batch",
-                        "_chunk",
-                        "_activity")
+        Stream.of("", "_history", "_key", "_worker", "_lane", "_signal", "_rate", "_batch", "_chunk", "_activity")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
+        jdbc.execute("DELETE FROM ha_control");
         return store;
     }
 

@@ -28,6 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -358,6 +359,19 @@ public abstract class FlowControlConformanceTest {
                 .contains("a", "-");
     }
 
+    @Test
+    void independentLimitsTakeTurns() {
+        limits = MAIL_AND_BILL.stream()
+                .map(name -> new TaskLimit(name, Set.of(name), 5, null, false, false))
+                .toList();
+        submit(10, "mail", "a", 0);
+        submit(10, "bill", "b", 0);
+
+        assertThat(keys(Stream.generate(() -> claim(1).get(0)).limit(4).toList()))
+                .containsExactlyInAnyOrder("a", "a", "b", "b");
+        assertThat(claim(20)).hasSize(6);
+    }
+
     // The conditions of every claim
 
     @Test
@@ -419,7 +433,24 @@ public abstract class FlowControlConformanceTest {
 
     @Test
     void concurrentClaimsKeepTheLimitsAndTheOrder() throws Exception {
-        limits = List.of(new TaskLimit("account", MAIL_AND_BILL, 3, null, false, true));
+        List<TaskLimit> same = List.of(new TaskLimit("account", MAIL_AND_BILL, 3, null, false, true));
+
+        claimConcurrently(Collections.nCopies(3, same));
+    }
+
+    /** Each version declares the same rules with other limits, and does not have the limits of the other versions. */
+    @Test
+    void concurrentClaimsOfDifferentVersionsKeepTheLimitsAndTheOrder() throws Exception {
+        TaskLimit three = new TaskLimit("three", MAIL_AND_BILL, 3, null, false, false);
+
+        claimConcurrently(List.of(
+                List.of(new TaskLimit("old", MAIL_AND_BILL, 3, null, false, true)),
+                List.of(ORDERED, three),
+                List.of(three, new TaskLimit("mail", Set.of("mail"), 2, null, false, false), ORDERED)));
+    }
+
+    private void claimConcurrently(List<List<TaskLimit>> limitsByNode) throws Exception {
+        AtomicInteger nodes = new AtomicInteger();
         Map<String, List<String>> remaining = new HashMap<>();
         for (int i = 0; i < 20; i++) {
             for (TaskRecord task : submit(3, i % 3 == 0 ? "bill" : "mail", "k" + i % 5, 0)) {
@@ -429,12 +460,13 @@ public abstract class FlowControlConformanceTest {
         List<String> running = new ArrayList<>();
         Callable<Void> node = () -> {
             TaskStore own = sameStore();
+            ClaimRequest request = request("w.1", MAIL_AND_BILL, 2, limitsByNode.get(nodes.getAndIncrement()));
             try {
                 Awaitility.await()
                         .pollInSameThread()
                         .pollInterval(Duration.ofMillis(1))
                         .atMost(Duration.ofSeconds(100))
-                        .until(() -> claimAndFinish(own, remaining, running));
+                        .until(() -> claimAndFinish(own, request, remaining, running));
             } finally {
                 if (own != store) {
                     own.close();
@@ -453,8 +485,9 @@ public abstract class FlowControlConformanceTest {
     }
 
     /** Executes one batch as a node does, and returns whether all tasks have started. */
-    private boolean claimAndFinish(TaskStore node, Map<String, List<String>> remaining, List<String> running) {
-        List<TaskRecord> claimed = node.claim(request("w.1", MAIL_AND_BILL, 2));
+    private boolean claimAndFinish(
+            TaskStore node, ClaimRequest request, Map<String, List<String>> remaining, List<String> running) {
+        List<TaskRecord> claimed = node.claim(request);
         synchronized (running) {
             for (TaskRecord task : claimed) {
                 assertThat(running).doesNotContain(key(task)).hasSizeLessThan(3);
@@ -610,6 +643,10 @@ public abstract class FlowControlConformanceTest {
     }
 
     private ClaimRequest request(String worker, Set<String> names, int atMost) {
+        return request(worker, names, atMost, limits);
+    }
+
+    private ClaimRequest request(String worker, Set<String> names, int atMost, List<TaskLimit> limits) {
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>();
         for (String name : names) {
             boolean keyed = MAIL_AND_BILL.contains(name);

@@ -14,8 +14,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.NodeLoss;
 import org.hatask.internal.cluster.Rate;
@@ -23,6 +25,7 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -48,6 +51,9 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     private static final String SIGNATURE = "()void";
     private static final TaskLimit ORDERED = new TaskLimit("mail", Set.of("mail"), 0, null, false, true);
 
+    private static final String LOCK = "SELECT name FROM ha_control WHERE cluster = 'shop' AND name = ? FOR UPDATE";
+
+    private final AtomicInteger retries = new AtomicInteger();
     private final Database database;
     private final HikariDataSource pool;
     private final JdbcTemplate jdbc;
@@ -141,7 +147,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
-    void aFrozenHolderOfTheLockDelaysOnlyControlledClaimsAndIsCutOff() throws Exception {
+    void aFrozenHolderOfALockDelaysOnlyItsTasksAndIsCutOff() throws Exception {
         String limited = submit("mail", "a");
         String plain = submit("plain", null);
         CompletableFuture<Boolean> holding = new CompletableFuture<>();
@@ -150,7 +156,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.BorrowPolicy.RESERVED);
         try (TaskStoreConnections connections = new TaskStoreConnections(own, settings())) {
             Thread frozen = new Thread(() -> CompletableFuture.runAsync(
-                    () -> new FlowLock(connections).run((session, now) -> holding.complete(true) && thawed.join()),
+                    () -> new ControlLocks(connections)
+                            .run(Set.of("mail"), (session, now) -> holding.complete(true) && thawed.join()),
                     Runnable::run));
             frozen.start();
             try {
@@ -170,6 +177,95 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 frozen.join();
             }
         }
+    }
+
+    @Test
+    void aClaimUnderAnotherLimitProceedsWhileALimitIsLocked() {
+        TaskLimit[] limits = {limit("a", "mail"), limit("b", "bill")};
+        String mail = submit("mail", "key");
+        String bill = submit("bill", "key");
+
+        assertThat(whileLocked("a", () -> runNext(limits))).containsExactly(bill);
+        assertThat(retries).hasValue(1);
+        assertThat(runNext(limits)).containsExactly(mail);
+    }
+
+    @Test
+    void aClaimLocksOneLimitAtATime() {
+        TaskLimit[] limits = {limit("a", "mail"), limit("b", "bill")};
+        submit("bill", "key");
+        runNext(limits);
+        String mail = submit("mail", "key", 1);
+        String bill = submit("bill", "key");
+        long signal = jdbc.queryForObject("SELECT id FROM ha_task_signal WHERE task = 'mail'", Long.class);
+        store.resume("a"); // Creates the row.
+
+        CompletableFuture<List<String>> slow = transaction.execute(status -> {
+            // The first claim stops under the lock of the limit a, when it deletes this signal.
+            jdbc.queryForList("SELECT id FROM ha_task_signal WHERE id = ? FOR UPDATE", signal);
+            CompletableFuture<List<String>> first = CompletableFuture.supplyAsync(
+                    () -> await().until(() -> runNext(limits), ids -> !ids.isEmpty()),
+                    work -> new Thread(work).start());
+            await().until(() -> jdbc.queryForList(LOCK + " SKIP LOCKED", "a").isEmpty());
+            ClaimRequest onlyBill = request(limits).narrowedTo(Set.of("bill"), 1);
+            assertThat(onOtherThread(() -> store.claim(onlyBill)))
+                    .extracting(TaskRecord::id)
+                    .containsExactly(bill);
+            return first;
+        });
+
+        assertThat(slow.join()).containsExactly(mail);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mail", "bill", "a", "b"})
+    void aClaimNeedsTheLocksOfAllItsLimitsAndOfTheirTasks(String locked) {
+        TaskLimit[] limits = {limit("a", "mail"), limit("b", "mail", "bill")};
+        String mail = submit("mail", null);
+
+        assertThat(whileLocked(locked, () -> runNext(limits))).isEmpty();
+        assertThat(runNext(limits)).containsExactly(mail);
+    }
+
+    @Test
+    void aLowerPriorityWaitsForABusyLockOnlyBriefly() {
+        submit("mail", "a", 1);
+        String plain = submit("plain", null);
+
+        List<List<String>> claims = whileLocked(
+                "mail", () -> Stream.generate(this::runNext).limit(50).toList());
+
+        assertThat(claims).startsWith(List.of(), List.of()).contains(List.of(plain));
+        assertThat(retries).hasValueLessThan(50);
+    }
+
+    @Test
+    void aLaneWakesIfANodeWithOtherLimitsAppliesTheSignalOfItsHead() {
+        TaskLimit shared = new TaskLimit("account", Set.of("mail", "bill"), 0, null, false, true);
+        String head = submit("mail", "a");
+        String next = submit("bill", "a");
+        store.pause("mail");
+        assertThat(runNext(shared)).isEmpty();
+        cancel(head);
+        store.resume("mail");
+        submit("mail", "b");
+
+        assertThat(store.claim(request(ORDERED).narrowedTo(Set.of("mail"), 1))).hasSize(1);
+
+        assertThat(runNext(shared)).containsExactly(next);
+    }
+
+    @Test
+    void aPauseAndAnOverrideOfOneNameAreIndependent() {
+        store.overrideLimit("mail", new LimitOverride(2, null));
+        assertThat(store.paused()).isEmpty();
+        store.pause("mail");
+        assertThat(store.limitOverrides()).containsOnlyKeys("mail");
+
+        store.overrideLimit("mail", null);
+
+        assertThat(store.paused()).containsExactly("mail");
+        assertThat(store.limitOverrides()).isEmpty();
     }
 
     @Test
@@ -205,9 +301,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     void maintenanceRestoresLostLanesAndLeavesNoRowsBehind() {
         TaskLimit rate = new TaskLimit("mail", Set.of("mail"), 0, new Rate(1, Duration.ofHours(1)), true, false);
         String lost = submit("mail", "a");
-        jdbc.update("UPDATE ha_task_signal SET lane = 'corrupt'");
-        String cancelled = submit("mail", "b");
-        store.replace(List.of(Transitions.cancel(store.find(List.of(cancelled)).get(0), store.now())));
+        jdbc.update("UPDATE ha_task_signal SET key_hash = 'corrupt'");
+        cancel(submit("mail", "b"));
 
         assertThat(store.runMaintenance()).isFalse();
         assertThat(runNext(rate)).containsExactly(lost);
@@ -245,10 +340,30 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 .toList());
     }
 
+    private static TaskLimit limit(String name, String... tasks) {
+        return new TaskLimit(name, Set.of(tasks), 1, null, false, false);
+    }
+
+    private <T> T whileLocked(String name, Supplier<T> action) {
+        store.resume(name); // Creates the row.
+        return transaction.execute(status -> {
+            assertThat(jdbc.queryForList(LOCK, name)).hasSize(1);
+            return onOtherThread(action);
+        });
+    }
+
+    private void cancel(String id) {
+        store.replace(List.of(Transitions.cancel(store.find(List.of(id)).get(0), store.now())));
+    }
+
     private String submit(String name, String key) {
+        return submit(name, key, 0);
+    }
+
+    private String submit(String name, String key, int priority) {
         TaskRecord task = TaskRecord.submitted(
                 UUID.randomUUID().toString(), name, SIGNATURE, "[]", store.now(), "n1", null, Duration.ZERO, null, 1);
-        return store.submit(List.of(task.withFlow(new TaskFlow(key, 0, key != null, null))))
+        return store.submit(List.of(task.withFlow(new TaskFlow(key, priority, key != null, null))))
                 .get(0)
                 .id();
     }
@@ -257,17 +372,21 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         return runNext(ORDERED);
     }
 
-    /** Claims tasks, lets them succeed, and returns their ids. */
-    private List<String> runNext(TaskLimit limit) {
+    private static ClaimRequest request(TaskLimit... limits) {
         ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN);
-        List<TaskRecord> claimed = store.claim(new ClaimRequest(
+        return new ClaimRequest(
                 new Lease("w.1", "n1"),
-                Map.of("mail", wanted, "plain", wanted),
+                Map.of("mail", wanted, "bill", wanted, "plain", wanted),
                 Duration.ZERO,
                 10,
                 false,
-                List.of(limit),
-                null));
+                List.of(limits),
+                null);
+    }
+
+    /** Claims tasks, lets them succeed, and returns their ids. */
+    private List<String> runNext(TaskLimit... limits) {
+        List<TaskRecord> claimed = store.claim(request(limits), retries::incrementAndGet);
         store.replace(claimed.stream()
                 .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                 .toList());

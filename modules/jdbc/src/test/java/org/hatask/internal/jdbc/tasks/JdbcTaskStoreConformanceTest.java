@@ -73,12 +73,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             "ha_task_history",
             "ha_task_key",
             "ha_task_worker",
-            "ha_task_paused",
             "ha_task_lane",
             "ha_task_signal",
             "ha_task_rate",
-            "ha_task_lock",
-            "ha_task_override",
+            "ha_control",
             "ha_task_batch",
             "ha_task_chunk",
             "ha_schedule",
@@ -119,7 +117,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         byte[] script = settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
         TABLES.stream()
-                .filter(table -> table.startsWith("ha_task") && !table.endsWith("_schema"))
+                .filter(table -> table.startsWith("ha_") && !table.endsWith("_schema"))
                 .forEach(table -> new JdbcTemplate(dataSource).execute("DELETE FROM " + table));
     }
 
@@ -229,10 +227,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     @Test
     void flowOverridesThatAreCorruptAreSkipped(CapturedOutput output) {
-        jdbc.update("INSERT INTO ha_task_override VALUES ('shop', 'a', 0, NULL, NULL), ('shop', 'b', NULL, 5, NULL),"
+        jdbc.update("INSERT INTO ha_control (cluster, name, concurrency, rate_count, rate_period_ms)"
+                + " VALUES ('shop', 'a', 0, NULL, NULL), ('shop', 'b', NULL, 5, NULL),"
                 + " ('shop', 'c', 2, NULL, NULL), ('other', 'd', 2, NULL, NULL)");
         assertThat(newest.limitOverrides()).containsOnlyKeys("c");
-        assertThat(output).containsOnlyOnce("ha_task_override is invalid");
+        assertThat(output).containsOnlyOnce("ha_control is invalid");
     }
 
     @Test
@@ -247,7 +246,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     task.id());
             ids.add(column.equals("id") ? forged : task.id());
         }
-        jdbc.update("INSERT INTO ha_task_paused (cluster, task) VALUES ('shop', ?)", forged);
+        jdbc.update("INSERT INTO ha_control (cluster, name, paused) VALUES ('shop', ?, TRUE)", forged);
         newest.register(forged, LEASE);
 
         open(pool, settings()).afterPropertiesSet();
@@ -1146,12 +1145,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 "ha_task_history",
                 "ha_task_key",
                 "ha_task_worker",
-                "ha_task_paused",
                 "ha_task_lane",
                 "ha_task_signal",
                 "ha_task_rate",
-                "ha_task_lock",
-                "ha_task_override",
+                "ha_control",
                 "ha_task_batch",
                 "ha_task_chunk",
                 "ha_schedule",
@@ -1243,13 +1240,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     @Test
     void tablesOfAnotherSchemaVersionAreRefusedUnlessTheyAreCompatible() {
         jdbc.update("UPDATE ha_task_schema SET version = 1");
-        jdbc.execute("ALTER TABLE ha_task_override RENAME TO ha_task_absent");
+        jdbc.execute("ALTER TABLE ha_control RENAME TO ha_task_absent");
         assertThatExceptionOfType(TaskTablesException.class)
                 .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
                 .withMessageContaining("schema version [1]")
                 .withMessageContaining("needs version 4");
 
-        jdbc.execute("ALTER TABLE ha_task_absent RENAME TO ha_task_override");
+        jdbc.execute("ALTER TABLE ha_task_absent RENAME TO ha_control");
         jdbc.update("INSERT INTO ha_task_schema VALUES (4)");
         assertThat(open(pool, settings()).paused()).isEmpty();
     }

@@ -63,7 +63,9 @@ final class SampleRecords {
     }
 
     static TaskRecord released(TaskRecord task, Instant now) {
-        return Transitions.release(task, now);
+        return task.state() == TaskState.RUNNING
+                ? Transitions.release(task, now)
+                : task.edit(draft -> release(draft, TaskState.PENDING, now, null));
     }
 
     static TaskRecord expired(TaskRecord task, Instant now) {

@@ -1,6 +1,11 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.jdbc.tasks;
 
+import static org.hatask.internal.durable.StoredTimes.earlier;
+import static org.hatask.internal.durable.StoredTimes.later;
+
+import java.sql.SQLException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,22 +17,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Set;
-import org.hatask.internal.durable.LaneStorage.Candidate;
-import org.hatask.internal.durable.LaneStorage.Selection;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.LimitUsage;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
-import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.tasks.LaneTasks.Candidate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Claims tasks that have a key or a limit, for any {@link LaneStorage}. Serves the due {@linkplain Lane lanes} by priority and turn, one
+ * Claims tasks that have a key or a limit, under their {@link ControlLocks}. Serves the due {@link Lane}s by priority and turn, one
  * task at a time, and moves each served lane behind the other due lanes. A lane with an overdue task takes turns with the lanes of the
  * highest priority. An instance runs once, on one thread.
  *
  * <p>The claim works in <em>passes</em>. A pass reads a few lanes and their first tasks in batches, decides in memory, and writes the
  * result. Another pass follows only if the decision needed more than the pass had read.
- *
- * @param <E> the exception of the store
  */
-public final class ControlledClaim<E extends Exception> {
+final class ControlledClaim {
 
     /** By which factor each pass reads more than the request needs at best. */
     private static final int[] GROWTH = {1, 4, 32, 128};
@@ -37,67 +44,67 @@ public final class ControlledClaim<E extends Exception> {
     /** The maximum number of tasks in a lane that a claim skips because they are locked, expired or reserved for other nodes. */
     private static final int MAX_SKIPPED = 300;
 
-    private final LaneStorage<E> storage;
+    private final LaneTable laneTable;
+    private final LaneTasks laneTasks;
     private final ClaimRequest request;
     private final Instant now;
     private final LimitUsage usage;
-
     private final Map<TaskQueue, Instant> dueQueues;
-    private final Map<String, TaskQueue> queuesById = new HashMap<>();
-    private final Set<String> heldIds = new HashSet<>();
+    private final Set<String> takenIds = new HashSet<>();
 
     /** The lanes that are due, but have no task for this claim. */
     private final Set<Lane.Id> exhausted = new HashSet<>();
 
-    private final List<TaskRecord> claimed = new ArrayList<>();
-
     /** The highest turn of a due lane that this claim has read or written. */
-    private long lastTurn;
+    private Instant lastTurn;
 
     /** @param dueQueues the queues to claim from, each with the due time of its first task */
-    public ControlledClaim(
-            LaneStorage<E> storage, ClaimRequest request, Map<TaskQueue, Instant> dueQueues, Instant now) {
-        this.storage = storage;
+    ControlledClaim(
+            TaskStoreConnections connections,
+            LaneTable laneTable,
+            ClaimRequest request,
+            Map<TaskQueue, Instant> dueQueues)
+            throws SQLException {
+        this.laneTable = laneTable;
         this.request = request;
         this.dueQueues = dueQueues;
-        this.now = now;
-        lastTurn = Lane.turnAt(now.toEpochMilli());
-        usage = new LimitUsage(request.limits(), now);
-        dueQueues.keySet().forEach(queue -> queuesById.put(queue.id(), queue));
+        now = laneTable.now();
+        lastTurn = now;
+        laneTasks = new LaneTasks(connections, laneTable.session(), request);
+        usage = LaneTasks.usage(laneTable.session(), request.limits(), now);
     }
 
-    /** Returns the claimed tasks. */
-    public List<TaskRecord> run() throws E {
-        for (LaneStorage.Held task : storage.held()) {
-            heldIds.add(task.id());
-            usage.addHeld(task.task(), task.key());
-        }
-        loadRates(dueQueues.keySet().stream()
-                .flatMap(queue -> usage.rateIds(queue.task(), Lane.NO_KEY).stream())
-                .toList());
-        Map<String, Long> fingerprints = new HashMap<>();
-        queuesById.forEach((id, queue) -> {
-            if (queue.keyed() && usage.available(queue) > 0) {
-                fingerprints.put(id, usage.fingerprint(queue.task()));
-            }
-        });
-        if (!fingerprints.isEmpty()) {
-            storage.wakeLanes(fingerprints);
+    /** Returns the claimed tasks, and the corrupt rows that were found instead of tasks. */
+    TaskRows run(LaneSignals signals) throws SQLException {
+        RateTable.load(
+                laneTable.session(),
+                usage,
+                dueQueues.keySet().stream().map(Lane.Id::withoutKey).toList());
+        List<TaskQueue> keyed = openQueues().filter(TaskQueue::keyed).toList();
+        if (!keyed.isEmpty()) {
+            laneTable.apply(signals.takeReady(laneTable.session(), laneTable.locked(), keyed));
+            laneTable.wakeForLimits(keyed, usage);
         }
         for (int growth : GROWTH) {
-            if (claimed.size() == request.atMost() || !new Pass(growth).run()) {
+            if (stillWanted() == 0 || !new Pass(growth).run()) {
                 break;
             }
         }
-        storage.saveStarts(usage.newStarts());
-        return claimed;
+        RateTable.save(laneTable.session(), usage);
+        return laneTasks.claimed();
     }
 
-    private void loadRates(List<String> ids) throws E {
-        List<String> missing =
-                ids.stream().distinct().filter(id -> !usage.hasLastStart(id)).toList();
-        Map<String, Long> stored = storage.lastStarts(missing);
-        missing.forEach(id -> usage.addLastStart(id, stored.getOrDefault(id, 0L)));
+    private Stream<TaskQueue> openQueues() {
+        return dueQueues.keySet().stream().filter(queue -> usage.available(queue) > 0);
+    }
+
+    private int stillWanted() {
+        return request.atMost() - laneTasks.claimed().tasks().size();
+    }
+
+    /** Returns whether lanes take turns in this claim. A single queue without keys needs no stored lane. */
+    private boolean needsTurns() {
+        return dueQueues.size() > 1 || dueQueues.keySet().stream().anyMatch(TaskQueue::keyed);
     }
 
     /** Holds what a pass has read about one lane. */
@@ -114,8 +121,9 @@ public final class ControlledClaim<E extends Exception> {
         boolean hasMoreTasks;
         final Deque<Candidate> locked = new ArrayDeque<>();
 
-        /** The turn until which the order of the key blocks the lane. */
-        long blockedUntil;
+        /** The task that is first in the order of the key; null if the pass has read no order. */
+        @Nullable
+        Candidate head;
 
         Visit(TaskQueue queue, Lane lane) {
             this.queue = queue;
@@ -125,10 +133,6 @@ public final class ControlledClaim<E extends Exception> {
 
         String key() {
             return lane.id().key();
-        }
-
-        Selection select(String task) {
-            return new Selection(queue, lane.id(), task);
         }
 
         boolean isOrdered() {
@@ -141,37 +145,46 @@ public final class ControlledClaim<E extends Exception> {
 
         boolean mayHaveMoreDueTasks() {
             return hasMoreTasks
-                    && (tasks.isEmpty() || tasks.get(tasks.size() - 1).dueAt() <= now.toEpochMilli());
+                    && (tasks.isEmpty() || !tasks.get(tasks.size() - 1).dueAt().isAfter(now));
         }
 
         /** Moves the lane behind the due lanes, or lets the lane sleep until its next task may start. */
         void moveBack() {
-            long back = Math.min(++lastTurn, Lane.lastDueTurn(now));
-            long dueAt = tasks.isEmpty() ? lane.dueAt() : tasks.get(0).dueAt();
+            lastTurn = lastTurn.plus(1, ChronoUnit.MICROS);
+            Instant back = earlier(lastTurn, Lane.lastDueTurn(now));
+            Instant dueAt = tasks.isEmpty() ? lane.dueAt() : tasks.get(0).dueAt();
             if (!queue.keyed()) {
                 // A task without a key wakes no lane, so this lane must not sleep.
-                lane = new Lane(lane.id(), back, dueAt, 0);
-                return;
+                lane = new Lane(lane.id(), back, dueAt);
+            } else if (head != null && head.blocks(lane.id())) {
+                lane = new Lane(
+                        lane.id(),
+                        StoredTimes.NEVER,
+                        dueAt,
+                        usage.fingerprint(queue.task()),
+                        head.lane().task());
+            } else {
+                Instant turn = later(back, dueAt);
+                Instant allowed = later(usage.nextStartOfKey(queue.task(), key()), head == null ? dueAt : head.dueAt());
+                lane = allowed.isAfter(turn)
+                        ? new Lane(lane.id(), allowed, dueAt, usage.fingerprint(queue.task()), null)
+                        : new Lane(lane.id(), turn, dueAt);
             }
-            long unlimited = Math.max(back, Lane.turnAt(dueAt));
-            long nextStart = Lane.turnAt((usage.nextStartOfKey(queue.task(), key()) + 999) / 1000);
-            long turn = Math.max(unlimited, Math.max(blockedUntil, nextStart));
-            lane = new Lane(lane.id(), turn, dueAt, turn > unlimited ? usage.fingerprint(queue.task()) : 0);
         }
     }
 
     private final class Pass {
 
         private final int growth;
-        private final int wanted = request.atMost() - claimed.size();
+        private final int wanted = stillWanted();
         private final List<Visit> visits = new ArrayList<>();
         private final List<String> taken = new ArrayList<>();
-        private final Set<String> advancedKeys = new HashSet<>();
+        private final Set<Lane.Id> advanced = new HashSet<>();
         private boolean hasMoreLanes;
         private int highestPriority;
 
         private final Comparator<Visit> order = Comparator.<Visit>comparingInt(visit -> -priority(visit))
-                .thenComparingLong(visit -> visit.lane.turn())
+                .thenComparing(visit -> visit.lane.turn())
                 .thenComparing(visit -> -visit.queue.priority())
                 // Many lanes may have the same turn, and the first lane that is not loaded ends the pass.
                 .thenComparing(visit -> !visit.isLoaded);
@@ -181,63 +194,51 @@ public final class ControlledClaim<E extends Exception> {
         }
 
         /** Returns whether another pass may find more tasks. */
-        boolean run() throws E {
+        boolean run() throws SQLException {
             readLanes();
             if (visits.isEmpty()) {
                 return false;
             }
             loadFirstLanes();
             boolean needsMore = serve();
-            claimed.addAll(storage.claim(taken));
+            laneTasks.claim(taken, now);
             List<Lane> changed = new ArrayList<>();
             List<Lane.Id> empty = new ArrayList<>();
             for (Visit visit : visits) {
                 if (visit.isEmpty() && visit.queue.keyed()) {
                     empty.add(visit.lane.id());
-                } else if (!visit.lane.equals(visit.stored)) {
+                } else if (needsTurns() && !visit.lane.equals(visit.stored)) {
                     changed.add(visit.lane);
                 }
             }
-            storage.saveLanes(changed, empty);
+            laneTable.save(changed, empty);
             // The next task of an ordered key may be in a lane that sleeps.
-            storage.wakeKeys(advancedKeys);
+            laneTable.wake(advanced, Map.of());
             return needsMore || hasMoreLanes;
         }
 
         private int priority(Visit visit) {
-            Instant overdueBefore = request.overdueBefore();
-            return overdueBefore != null && visit.lane.dueAt() < overdueBefore.toEpochMilli()
-                    ? highestPriority
-                    : visit.queue.priority();
+            return request.isOverdue(visit.lane.dueAt()) ? highestPriority : visit.queue.priority();
         }
 
         private int lanesToLoad(int starts) {
             return (int) Math.min((long) Math.min(starts, wanted) * growth, Math.max(wanted, MAX_LANES));
         }
 
-        private void readLanes() throws E {
-            List<String> open = new ArrayList<>();
+        private void readLanes() throws SQLException {
+            List<TaskQueue> open = openQueues().toList();
             int atMost = 0;
-            for (Map.Entry<String, TaskQueue> each : queuesById.entrySet()) {
-                TaskQueue queue = each.getValue();
-                if (usage.available(queue) > 0) {
-                    open.add(each.getKey());
-                    // The additional lane keeps the loaded lanes from getting a second turn before an unread lane.
-                    int skipped = usage.fullKeys(queue.task()) + exhausted.size();
-                    atMost = Math.max(atMost, lanesToLoad(usage.available(queue)) + skipped + 1);
-                }
+            for (TaskQueue queue : open) {
+                // The additional lane keeps the loaded lanes from getting a second turn before an unread lane.
+                int skipped = usage.fullKeys(queue.task()) + exhausted.size();
+                atMost = Math.max(atMost, lanesToLoad(usage.available(queue)) + skipped + 1);
             }
-            Map<String, List<Lane>> due = new HashMap<>();
-            open.forEach(id -> due.put(id, new ArrayList<>()));
-            storage.dueLanes(open, atMost)
-                    .forEach(lane ->
-                            Objects.requireNonNull(due.get(lane.id().queue())).add(lane));
-            for (Map.Entry<String, List<Lane>> each : due.entrySet()) {
-                TaskQueue queue = Objects.requireNonNull(queuesById.get(each.getKey()));
-                List<Lane> lanes = each.getValue();
+            Map<TaskQueue, List<Lane>> due = needsTurns() ? laneTable.due(open, atMost) : Map.of();
+            for (TaskQueue queue : open) {
+                List<Lane> lanes = due.getOrDefault(queue, List.of());
                 hasMoreLanes |= lanes.size() == atMost;
-                for (Lane lane : queue.keyed() ? lanes : List.of(laneWithoutKey(queue, each.getKey(), lanes))) {
-                    lastTurn = Math.max(lastTurn, lane.turn());
+                for (Lane lane : queue.keyed() ? lanes : List.of(laneWithoutKey(queue, lanes))) {
+                    lastTurn = later(lastTurn, lane.turn());
                     if (!exhausted.contains(lane.id())
                             && !usage.isFull(queue.task(), lane.id().key())) {
                         visits.add(new Visit(queue, lane));
@@ -252,15 +253,14 @@ public final class ControlledClaim<E extends Exception> {
         }
 
         /** Returns the only lane of a queue without keys. The stored lane, if there is one, holds the time of the last turn. */
-        private Lane laneWithoutKey(TaskQueue queue, String id, List<Lane> stored) {
-            long dueAt = Objects.requireNonNull(dueQueues.get(queue)).toEpochMilli();
-            long turn = Math.max(
-                    Lane.turnAt(dueAt), stored.isEmpty() ? 0 : stored.get(0).turn());
-            return new Lane(new Lane.Id(Lane.NO_KEY, id), turn, dueAt, 0);
+        private Lane laneWithoutKey(TaskQueue queue, List<Lane> stored) {
+            Instant dueAt = Objects.requireNonNull(dueQueues.get(queue));
+            Instant turn = stored.isEmpty() ? dueAt : later(dueAt, stored.get(0).turn());
+            return new Lane(Lane.Id.withoutKey(queue), turn, dueAt);
         }
 
         /** Reads and locks the first tasks of as many lanes as the request and the limits can use. */
-        private void loadFirstLanes() throws E {
+        private void loadFirstLanes() throws SQLException {
             List<Visit> first = new ArrayList<>();
             Map<TaskQueue, Integer> perQueue = new HashMap<>();
             for (Visit visit : visits) {
@@ -270,9 +270,7 @@ public final class ControlledClaim<E extends Exception> {
                     first.add(visit);
                 }
             }
-            loadRates(first.stream()
-                    .flatMap(visit -> usage.rateIds(visit.queue.task(), visit.key()).stream())
-                    .toList());
+            RateTable.load(laneTable.session(), usage, ids(first));
             int leading = (int) first.stream()
                     .filter(visit -> priority(visit) == priority(first.get(0)))
                     .count();
@@ -292,16 +290,11 @@ public final class ControlledClaim<E extends Exception> {
             return usage.available(visit.queue.task(), visit.key());
         }
 
-        private void load(List<Visit> lanes, int depth) throws E {
+        private void load(List<Visit> lanes, int depth) throws SQLException {
             // The additional task shows when the lane is due again, or that the lane is empty.
-            List<List<Candidate>> tasks = storage.firstTasks(
-                    lanes.stream()
-                            .map(visit -> visit.select(visit.queue.task()))
-                            .toList(),
-                    depth + 1);
-            for (int i = 0; i < lanes.size(); i++) {
-                Visit visit = lanes.get(i);
-                visit.tasks = new ArrayList<>(tasks.get(i));
+            Map<Lane.Id, List<Candidate>> tasks = laneTasks.firstTasks(ids(lanes), depth + 1);
+            for (Visit visit : lanes) {
+                visit.tasks = new ArrayList<>(tasks.getOrDefault(visit.lane.id(), List.of()));
                 visit.hasMoreTasks = visit.tasks.size() > depth;
                 if (available(visit) > 0) {
                     visit.tasks.stream().limit(depth).forEach(visit.locked::add);
@@ -310,31 +303,24 @@ public final class ControlledClaim<E extends Exception> {
             keepOnlyHeads(lanes.stream()
                     .filter(visit -> visit.isOrdered() && !visit.locked.isEmpty())
                     .toList());
-            lanes.forEach(
-                    visit -> visit.locked.removeIf(task -> !task.claimable() || heldIds.contains(task.predecessor())));
-            Set<String> locked = storage.lock(
-                    lanes.stream().flatMap(visit -> visit.locked.stream()).toList());
-            lanes.forEach(visit -> visit.locked.removeIf(task -> !locked.contains(task.id())));
+            Set<Candidate> locked = laneTasks.lock(lanes.stream()
+                    .flatMap(visit -> visit.locked.stream())
+                    .filter(Candidate::claimable)
+                    .toList());
+            lanes.forEach(visit -> visit.locked.retainAll(locked));
         }
 
-        private void keepOnlyHeads(List<Visit> lanes) throws E {
-            List<Selection> selections = lanes.stream()
-                    .flatMap(visit ->
-                            usage.orderedWith(visit.queue.task()).stream().map(visit::select))
-                    .toList();
-            List<List<Candidate>> found = storage.heads(selections);
-            Map<Lane.Id, Candidate> heads = new HashMap<>();
-            for (int i = 0; i < selections.size(); i++) {
-                for (Candidate task : found.get(i)) {
-                    heads.merge(selections.get(i).lane(), task, (a, b) -> a.position() <= b.position() ? a : b);
-                }
-            }
+        private static List<Lane.Id> ids(List<Visit> lanes) {
+            return lanes.stream().map(visit -> visit.lane.id()).toList();
+        }
+
+        private void keepOnlyHeads(List<Visit> lanes) throws SQLException {
+            Map<Lane.Id, Candidate> heads = laneTasks.heads(ids(lanes), usage);
             for (Visit visit : lanes) {
-                Candidate first = visit.tasks.get(0);
-                Candidate head = heads.getOrDefault(visit.lane.id(), first);
+                Candidate head = heads.getOrDefault(visit.lane.id(), visit.tasks.get(0));
+                visit.head = head;
                 visit.locked.clear();
-                visit.blockedUntil = head.inLane() ? Lane.turnAt(head.dueAt()) : Lane.NEVER;
-                if (head.inLane()) {
+                if (!head.blocks(visit.lane.id())) {
                     visit.locked.add(head);
                 }
             }
@@ -354,7 +340,7 @@ public final class ControlledClaim<E extends Exception> {
                     return true;
                 }
                 // The predecessor may have been taken in this pass.
-                visit.locked.removeIf(each -> heldIds.contains(each.predecessor()));
+                visit.locked.removeIf(each -> takenIds.contains(each.predecessor()));
                 boolean wasServed = !visit.lane.equals(visit.stored);
                 if (available(visit) > 0 && !visit.locked.isEmpty()) {
                     take(visit);
@@ -378,10 +364,10 @@ public final class ControlledClaim<E extends Exception> {
             String id = visit.locked.remove().id();
             visit.tasks.removeIf(task -> task.id().equals(id));
             taken.add(id);
-            heldIds.add(id);
+            takenIds.add(id);
             usage.addStart(visit.queue.task(), visit.key());
             if (visit.isOrdered()) {
-                advancedKeys.add(visit.key());
+                advanced.add(visit.lane.id());
             }
         }
     }

@@ -1,0 +1,179 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.LimitUsage;
+import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Divides a request into <em>parts</em>, each of which is one transaction. The {@linkplain ClaimRequest#isControlled controlled} names need
+ * a {@link ControlledClaim}, and are in the same part only if they share a limit. The other, <em>plain</em> names form a part that needs no
+ * lock. The part with the higher priority goes first. Parts take turns if their priorities are equal, or if the lower one is overdue.
+ * Thread-safe.
+ */
+final class ClaimDispatcher {
+
+    private static final Logger log = LoggerFactory.getLogger(ClaimDispatcher.class);
+
+    /**
+     * @param locks empty for the plain names
+     * @param rank the highest priority of the queues. An overdue queue has the highest priority of the whole request
+     * @param lastTurn when this node last claimed under these locks
+     * @param queues the queues, each with the due time of its first task
+     */
+    private record Part(Set<String> locks, int rank, long lastTurn, Map<TaskQueue, Instant> queues) {}
+
+    private final TaskStoreConnections connections;
+    private final CorruptRowQuarantine quarantine;
+    private final Function<ClaimRequest, List<TaskRecord>> plainClaim;
+    private final ControlLocks locks;
+    private final LaneSignals signals = new LaneSignals();
+    private final AtomicLong turns = new AtomicLong();
+    private final Map<Set<String>, Long> lastTurns = new ConcurrentHashMap<>();
+
+    ClaimDispatcher(
+            TaskStoreConnections connections,
+            CorruptRowQuarantine quarantine,
+            Function<ClaimRequest, List<TaskRecord>> plainClaim) {
+        this.connections = connections;
+        this.quarantine = quarantine;
+        this.plainClaim = plainClaim;
+        locks = new ControlLocks(connections);
+    }
+
+    List<TaskRecord> claim(ClaimRequest request, Runnable retrySoon) {
+        if (request.tasks().keySet().stream().noneMatch(request::isControlled)) {
+            return plainClaim.apply(request);
+        }
+        List<TaskRecord> claimed = new ArrayList<>();
+        int lowestRank = Integer.MIN_VALUE;
+        for (Part part : divide(request, connections.runAutoCommit(session -> openQueues(session, request)))) {
+            if (claimed.size() == request.atMost() || part.rank() < lowestRank) {
+                break;
+            }
+            claimMore(request, part, claimed);
+            if (locks.isBrieflyBusy(part.locks())) {
+                // A lower priority must not take the slots only because another node claims at the same moment.
+                lowestRank = part.rank();
+                retrySoon.run();
+            } else {
+                lastTurns.put(part.locks(), turns.incrementAndGet());
+            }
+        }
+        return claimed;
+    }
+
+    /** Returns the due queues that are worth a transaction. */
+    private static Map<TaskQueue, Instant> openQueues(SqlSession session, ClaimRequest request) throws SQLException {
+        Map<TaskQueue, Instant> due = DueQueues.find(session, request);
+        Map<TaskQueue, Instant> open = new HashMap<>(due);
+        open.keySet().removeIf(queue -> queue.keyed() && waitsForTasksWithoutKey(request, queue, due));
+        List<TaskLimit> limits = request.limitsOf(names(open));
+        if (limits.size() > 1) {
+            // One read without locks saves a transaction for each full limit. The time matters only for rates.
+            LimitUsage usage = LaneTasks.usage(session, limits, Instant.EPOCH);
+            open.keySet().removeIf(queue -> usage.isFull(queue.task()));
+        }
+        return open;
+    }
+
+    /** Tasks that were stored before their method had a key and an order are older than the tasks with a key. */
+    private static boolean waitsForTasksWithoutKey(ClaimRequest request, TaskQueue queue, Map<TaskQueue, Instant> due) {
+        return request.limits().stream()
+                .filter(limit -> limit.ordered() && limit.tasks().contains(queue.task()))
+                .anyMatch(limit -> due.keySet().stream()
+                        .anyMatch(other -> !other.keyed() && limit.tasks().contains(other.task())));
+    }
+
+    /** Returns the parts in the order in which they are claimed. */
+    private List<Part> divide(ClaimRequest request, Map<TaskQueue, Instant> due) {
+        int highest = due.keySet().stream().mapToInt(TaskQueue::priority).max().orElse(0);
+        List<Part> single = new ArrayList<>();
+        due.forEach((queue, dueAt) -> {
+            Set<String> names = request.isControlled(queue.task()) ? locksOf(queue.task(), request.limits()) : Set.of();
+            int rank = request.isOverdue(dueAt) ? highest : queue.priority();
+            long lastTurn = lastTurns.computeIfAbsent(names, first -> turns.incrementAndGet());
+            single.add(new Part(names, rank, lastTurn, new HashMap<>(Map.of(queue, dueAt))));
+        });
+        single.sort(Comparator.comparingInt(Part::rank).reversed().thenComparingLong(Part::lastTurn));
+        Deque<Part> parts = new ArrayDeque<>();
+        for (Part next : single) {
+            if (!parts.isEmpty() && parts.getLast().locks().equals(next.locks())) {
+                parts.getLast().queues().putAll(next.queues());
+            } else {
+                parts.add(next);
+            }
+        }
+        return List.copyOf(parts);
+    }
+
+    /**
+     * Returns the task's name, and the names of all limits and tasks that are connected with the task. The locks of the limits alone would
+     * not exclude a node of another version, which may claim the same tasks under other limits.
+     */
+    private static Set<String> locksOf(String task, List<TaskLimit> limits) {
+        Set<String> names = new TreeSet<>(Set.of(task));
+        int before = 0;
+        while (names.size() > before) {
+            before = names.size();
+            for (TaskLimit limit : limits) {
+                if (!Collections.disjoint(names, limit.tasks())) {
+                    names.add(limit.name());
+                    names.addAll(limit.tasks());
+                }
+            }
+        }
+        return names;
+    }
+
+    private static Set<String> names(Map<TaskQueue, Instant> queues) {
+        return queues.keySet().stream().map(TaskQueue::task).collect(Collectors.toSet());
+    }
+
+    private void claimMore(ClaimRequest whole, Part part, List<TaskRecord> claimed) {
+        ClaimRequest request = whole.narrowedTo(names(part.queues()), whole.atMost() - claimed.size());
+        try {
+            claimed.addAll(part.locks().isEmpty() ? plainClaim.apply(request) : claimControlled(request, part));
+        } catch (TaskStoreException e) {
+            if (claimed.isEmpty()) {
+                throw e;
+            }
+            // The tasks of the earlier parts must start.
+            // ClaimReconciler finds any task that the failed part has claimed.
+            log.warn(
+                    "A claim of the tasks {} failed, and is repeated with the next poll: {}",
+                    request.tasks().keySet(),
+                    e.getMessage());
+        }
+    }
+
+    private List<TaskRecord> claimControlled(ClaimRequest request, Part part) {
+        return locks.run(part.locks(), (session, now) -> {
+                    LaneTable lanes = new LaneTable(session, part.locks(), now);
+                    return new ControlledClaim(connections, lanes, request, part.queues()).run(signals);
+                })
+                .map(quarantine::filter)
+                .orElse(List.of());
+    }
+}

@@ -1,0 +1,95 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.text.OneLine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs transactions that hold the locks of some task names and limits. The lock of a name is its row in the {@link ControlTable}. The lock
+ * of a task name guards its claims, its lanes and the deletion of its signals. The lock of a limit guards its rates. No transaction waits
+ * for these locks, so they cannot deadlock. Thread-safe.
+ */
+final class ControlLocks {
+
+    private static final Logger log = LoggerFactory.getLogger(ControlLocks.class);
+
+    /** The database ends the transaction of a holder that is frozen for this long. */
+    private static final int IDLE_SECONDS = 3;
+
+    /** After this many failed attempts in a row, the holder of a lock is probably frozen. */
+    private static final int USUAL_FAILURES = 40;
+
+    private static final int FAILURES_BEFORE_WARNING = 200;
+
+    /**
+     * The tables can grow faster than their statistics, so PostgreSQL must follow the indexes in this transaction. The costs that this
+     * adds to a plan must not start the JIT compiler.
+     */
+    private static final String LOCK = """
+            SELECT {now} AS locked_at
+                   {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE), set_config('jit', 'off', TRUE),
+                                 set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE)}
+            FROM {control} {primaryKey} WHERE cluster = {cluster} AND name IN (:names) FOR UPDATE SKIP LOCKED
+            """.formatted(IDLE_SECONDS);
+
+    /** Runs under the locks. May run again after a rollback. */
+    interface Work<T> {
+        /** @param now the time of the store at which the locks were taken */
+        T run(SqlSession session, Instant now) throws SQLException;
+    }
+
+    private final TaskStoreConnections connections;
+    private final ControlTable table;
+    private final Map<Set<String>, Integer> failuresInARow = new ConcurrentHashMap<>();
+
+    ControlLocks(TaskStoreConnections connections) {
+        this.connections = connections;
+        table = new ControlTable(connections);
+    }
+
+    /** Returns the result of the work; empty if another transaction holds one of the locks. */
+    <T> Optional<T> run(Set<String> names, Work<T> work) {
+        Optional<T> result = tryOnce(names, work);
+        if (result.isEmpty() && table.createMissing(names)) {
+            result = tryOnce(names, work);
+        }
+        if (result.isPresent()) {
+            failuresInARow.remove(names);
+        } else if (failuresInARow.merge(names, 1, Integer::sum) == FAILURES_BEFORE_WARNING) {
+            log.warn(
+                    "Another database session keeps one of the rows {} in the table {}control locked, so the tasks with these "
+                            + "names or limits do not start. Find that session in the database, and end it",
+                    OneLine.of(names.toString()),
+                    connections.settings().prefix());
+        }
+        return result;
+    }
+
+    /** Returns whether the last attempt to lock these names has failed, and another attempt will probably succeed soon. */
+    boolean isBrieflyBusy(Set<String> names) {
+        Integer failures = failuresInARow.get(names);
+        return failures != null && failures <= USUAL_FAILURES;
+    }
+
+    private <T> Optional<T> tryOnce(Set<String> names, Work<T> work) {
+        return connections.runInTransaction(session -> {
+            if (session.database() == Database.MYSQL) {
+                // DedicatedConnection restores the value after the transaction.
+                session.update("SET wait_timeout = " + IDLE_SECONDS, Map.of());
+            }
+            List<Instant> locked =
+                    session.query(LOCK, Map.of("names", List.copyOf(names)), row -> SqlTimes.require(row, "locked_at"));
+            return locked.size() < names.size() ? Optional.empty() : Optional.of(work.run(session, locked.get(0)));
+        });
+    }
+}

@@ -1,0 +1,114 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the rows of task names and limits: whether a task is paused, and the values that operators have set for a limit. A row
+ * is never deleted, because the row is also a {@linkplain ControlLocks lock}. Thread-safe.
+ */
+final class ControlTable {
+
+    private static final Logger log = LoggerFactory.getLogger(ControlTable.class);
+
+    private static final String EXISTING = "SELECT name FROM {control} WHERE cluster = {cluster} AND name IN (:names)";
+
+    private static final String CREATE = """
+            INSERT INTO {control} (cluster, name) VALUES ({cluster}, :name)
+            {postgresql ON CONFLICT (cluster, name) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE name = name}
+            """;
+
+    private static final String SET_PAUSED =
+            "UPDATE {control} SET paused = :paused WHERE cluster = {cluster} AND name = :name";
+
+    private static final String OVERRIDES = """
+            SELECT name, concurrency, rate_count, rate_period_ms FROM {control}
+            WHERE cluster = {cluster} AND (concurrency IS NOT NULL OR rate_count IS NOT NULL)
+            """;
+
+    private static final String SET_OVERRIDE = """
+            UPDATE {control} SET concurrency = :concurrency, rate_count = :count, rate_period_ms = :period
+            WHERE cluster = {cluster} AND name = :name
+            """;
+
+    private final TaskStoreConnections connections;
+    private final AtomicBoolean corruptRowLogged = new AtomicBoolean();
+
+    ControlTable(TaskStoreConnections connections) {
+        this.connections = connections;
+    }
+
+    /** Inserts the missing rows, and returns whether there were any. Reads first, because an insert would wait for a locked row. */
+    boolean createMissing(Set<String> names) {
+        Set<String> missing = new HashSet<>(names);
+        connections
+                .query(EXISTING, Map.of("names", List.copyOf(names)), row -> row.getString("name"))
+                .forEach(missing::remove);
+        for (String name : missing) {
+            connections.runInTransaction(session -> {
+                session.database()
+                        .insertIfAbsent(session.connection(), () -> session.update(CREATE, Map.of("name", name)));
+                return name;
+            });
+        }
+        return !missing.isEmpty();
+    }
+
+    void setPaused(String task, boolean paused) {
+        createMissing(Set.of(task));
+        connections.runReadCommitted(session -> session.update(SET_PAUSED, Map.of("name", task, "paused", paused)));
+    }
+
+    Map<String, LimitOverride> overrides() {
+        Map<String, LimitOverride> overrides = new HashMap<>();
+        connections.query(OVERRIDES, Map.of(), row -> add(row, overrides));
+        return overrides;
+    }
+
+    /** Adds the row unless it is corrupt, and returns whether the row was added. */
+    private boolean add(ResultSet row, Map<String, LimitOverride> overrides) throws SQLException {
+        String name = OneLine.of(row.getString("name"));
+        Integer count = row.getObject("rate_count", Integer.class);
+        try {
+            Rate rate = count == null ? null : new Rate(count, Duration.ofMillis(row.getLong("rate_period_ms")));
+            overrides.put(name, new LimitOverride(row.getObject("concurrency", Integer.class), rate));
+            return true;
+        } catch (IllegalArgumentException e) {
+            if (!corruptRowLogged.getAndSet(true)) {
+                log.warn(
+                        "The row of limit {} in the table {}control is invalid: {}. The declared values apply. Change or restore the limit.",
+                        name,
+                        connections.settings().prefix(),
+                        e.getMessage());
+            }
+            return false;
+        }
+    }
+
+    void setOverride(String name, @Nullable LimitOverride override) {
+        createMissing(Set.of(name));
+        Rate rate = override == null ? null : override.rate();
+        Map<String, ?> values = Map.of(
+                "name", name,
+                "concurrency", SqlSession.nullable(override == null ? null : override.concurrency(), Types.INTEGER),
+                "count", SqlSession.nullable(rate == null ? null : rate.count(), Types.INTEGER),
+                "period",
+                        SqlSession.nullable(rate == null ? null : rate.period().toMillis(), Types.BIGINT));
+        connections.runReadCommitted(session -> session.update(SET_OVERRIDE, values));
+    }
+}

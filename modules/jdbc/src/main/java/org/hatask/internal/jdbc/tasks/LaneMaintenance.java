@@ -1,0 +1,125 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.LimitUsage.RateId;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
+
+/**
+ * Applies the signals that no claim has read, deletes expired rates, and compares a sample of the lanes with the tasks. The comparison
+ * covers the changes that write no signal: a row that was fixed or deleted by hand, and a claim by a node that has no limit for the task.
+ * Holds the lock of one name at a time. Thread-safe.
+ */
+final class LaneMaintenance {
+
+    private static final int PAGE = 32;
+    private static final int PAGES = 4;
+
+    /** Longer than a claim waits before it tries a busy lock again. */
+    private static final Duration PAUSE_FOR_CLAIMS = Duration.ofMillis(12);
+
+    private static final String HAS_LOCKS = "SELECT 1 FROM {control} WHERE cluster = {cluster} LIMIT 1";
+
+    private static final String NEXT_LANES = """
+            ({first %1$s SELECT %2$s FROM # cluster = {cluster} AND key_hash = :key AND key_hash > '' AND task > :task
+              ORDER BY {h2 cluster, key_hash,} task})
+            UNION ALL
+            ({first %1$s SELECT %2$s FROM # cluster = {cluster} AND key_hash > :key ORDER BY {h2 cluster,} key_hash, task})
+            ORDER BY key_hash, task LIMIT %1$s
+            """.formatted(PAGE, LaneTable.ID);
+
+    private static final List<String> SAMPLES = List.of(
+            NEXT_LANES.replace("#", "{lanes} {primaryKey} WHERE"),
+            NEXT_LANES.replace("#", "{tasks} {index in_lane} WHERE {postgresql ready_at IS NOT NULL AND}"));
+
+    private final TaskStoreConnections connections;
+    private final ControlLocks locks;
+
+    LaneMaintenance(TaskStoreConnections connections) {
+        this.connections = connections;
+        locks = new ControlLocks(connections);
+    }
+
+    /** Returns whether more may be left to do. */
+    boolean run() {
+        List<String> signalled = connections.runAutoCommit(LaneSignals::names);
+        if (signalled.isEmpty()
+                && connections.query(HAS_LOCKS, Map.of(), row -> true).isEmpty()) {
+            return false;
+        }
+        boolean hasMore = pruneRates();
+        for (String task : signalled) {
+            hasMore |= runLocked(task, lanes -> {
+                List<Signal> signals = LaneSignals.takeAny(lanes.session(), task);
+                lanes.apply(signals);
+                return signals.size() == SqlSession.MAX_LIST;
+            });
+        }
+        if (hasMore) {
+            // A lock has no queue, so the caller's loop could otherwise keep the claims from getting the lock.
+            LockSupport.parkNanos(PAUSE_FOR_CLAIMS.toNanos());
+        } else {
+            repair();
+        }
+        return hasMore;
+    }
+
+    /** Returns the result of the work. Returns false if the lock is busy; its holder applies signals too. */
+    private boolean runLocked(String name, SqlCallback<LaneTable, Boolean> work) {
+        Set<String> names = Set.of(name);
+        return locks.run(names, (session, now) -> work.run(new LaneTable(session, names, now)))
+                .orElse(false);
+    }
+
+    private boolean pruneRates() {
+        List<RateId> expired = connections.runAutoCommit(RateTable::expired);
+        boolean hasMore = false;
+        for (List<RateId> ofLimit :
+                expired.stream().collect(Collectors.groupingBy(RateId::limit)).values()) {
+            hasMore |= runLocked(ofLimit.get(0).limit(), lanes -> {
+                RateTable.deleteIfExpired(lanes.session(), ofLimit);
+                return true;
+            });
+        }
+        return hasMore && expired.size() == SqlSession.MAX_LIST;
+    }
+
+    private void repair() {
+        Map<String, List<Lane.Id>> byTask =
+                SAMPLES.stream().flatMap(sql -> sample(sql).stream()).collect(Collectors.groupingBy(Lane.Id::task));
+        byTask.forEach((task, ids) -> runLocked(task, lanes -> {
+            lanes.apply(ids.stream().map(id -> new Signal(id, null)).toList());
+            return false;
+        }));
+    }
+
+    /** Starts at a random hash, so that no node needs to remember where the last sample ended. */
+    private List<Lane.Id> sample(String sql) {
+        List<Lane.Id> sample = new ArrayList<>();
+        String key = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+        String task = "";
+        for (int page = 0; page < PAGES; page++) {
+            List<Lane.Id> lanes = connections.query(sql, Map.of("key", key, "task", task), LaneTable::id);
+            sample.addAll(lanes);
+            if (lanes.size() == PAGE) {
+                key = lanes.get(PAGE - 1).key();
+                task = lanes.get(PAGE - 1).task();
+            } else if (key.isEmpty()) {
+                break;
+            } else {
+                key = "";
+            }
+        }
+        return sample;
+    }
+}

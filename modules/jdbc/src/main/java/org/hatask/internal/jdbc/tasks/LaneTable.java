@@ -1,0 +1,195 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.LimitUsage;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
+
+/**
+ * Reads and writes {@linkplain Lane lanes} in one transaction.
+ *
+ * @param locked the names whose {@link ControlLocks} the transaction holds
+ * @param now the time of the store at which the locks were taken
+ */
+record LaneTable(SqlSession session, Set<String> locked, Instant now) {
+
+    /** The columns that identify a lane, in the tables of lanes, signals and tasks. */
+    static final String ID = "key_hash, task, priority";
+
+    static final String IN_QUEUE = "cluster = {cluster} AND task = :task# AND priority = :priority#";
+
+    private static final int MAX_WOKEN = 128;
+
+    private static final String SELECT =
+            "SELECT # AS slot, %s, turn_at, due_at, limits_hash, blocked_by FROM {lanes}".formatted(ID);
+
+    private static final String DUE = """
+            ({first :size %s {index lane_turn} WHERE %s AND turn_at BETWEEN :firstTurn AND :lastTurn AND key_hash <> ''
+              ORDER BY {h2 cluster, task, priority,} turn_at})
+            """.formatted(SELECT, IN_QUEUE);
+
+    private static final String DUE_WITHOUT_KEY =
+            "(%s {primaryKey} WHERE %s AND key_hash = '' AND {filter turn_at <= :lastTurn} LIMIT 1)"
+                    .formatted(SELECT, IN_QUEUE);
+
+    private static final String UNDER_OTHER_LIMITS = """
+            ({first %1$s %2$s {index lane_limits} WHERE %3$s AND limits_hash > '' AND limits_hash < :limits#
+              ORDER BY {h2 cluster, task, priority,} limits_hash})
+            UNION ALL
+            ({first %1$s %2$s {index lane_limits} WHERE %3$s AND limits_hash > :limits#
+              ORDER BY {h2 cluster, task, priority,} limits_hash})
+            """.formatted(MAX_WOKEN, SELECT, IN_QUEUE);
+
+    /** With a list of keys and old statistics, PostgreSQL would read all rows of the cluster. */
+    private static final String OF_KEY =
+            "(%s {primaryKey} WHERE cluster = {cluster} AND key_hash = :key# {limit 2147483647})".formatted(SELECT);
+
+    private static final String FIRST_DUE_TIME =
+            "({first 1 SELECT # AS slot, due_at FROM {tasks} %s})".formatted(LaneTasks.IN_LANE);
+
+    private static final String SAVE = """
+            {postgresql INSERT}{mysql REPLACE}{h2 MERGE} INTO {lanes} (cluster, %1$s, turn_at, due_at, limits_hash, blocked_by)
+            VALUES ({cluster}, :key, :task, :priority, :turn, :dueAt, :limits, :blockedBy)
+            {postgresql ON CONFLICT (cluster, %1$s)
+                        DO UPDATE SET turn_at = :turn, due_at = :dueAt, limits_hash = :limits, blocked_by = :blockedBy}
+            """.formatted(ID);
+
+    private static final String DELETE = "DELETE FROM {lanes} WHERE key_hash = :key AND " + IN_QUEUE.replace("#", "");
+
+    static Lane.Id id(ResultSet row) throws SQLException {
+        String key = Objects.toString(row.getString("key_hash"), Lane.NO_KEY);
+        return new Lane.Id(key, row.getString("task"), row.getInt("priority"));
+    }
+
+    /** Returns the parameters for the {@link #ID}, in a map that the caller may extend. */
+    static Map<String, Object> parameters(Lane.Id id) {
+        return new HashMap<>(Map.of(
+                "key", id.key(),
+                "task", id.task(),
+                "priority", (long) id.priority()));
+    }
+
+    private static Lane read(ResultSet row) throws SQLException {
+        Instant turn = Objects.requireNonNullElse(SqlTimes.read(row, "turn_at"), StoredTimes.NEVER);
+        return new Lane(
+                id(row),
+                turn,
+                SqlTimes.require(row, "due_at"),
+                row.getString("limits_hash"),
+                row.getString("blocked_by"));
+    }
+
+    /** Returns the first due lanes of each queue. */
+    Map<TaskQueue, List<Lane>> due(List<TaskQueue> queues, int atMostEach) throws SQLException {
+        Map<TaskQueue, List<Lane>> due = new HashMap<>();
+        for (boolean keyed : List.of(true, false)) {
+            due.putAll(SubqueryBatch.byItem(
+                    session,
+                    keyed ? DUE : DUE_WITHOUT_KEY,
+                    Map.of("size", atMostEach, "firstTurn", SqlTimes.MIN, "lastTurn", Lane.lastDueTurn(now)),
+                    queues.stream().filter(queue -> queue.keyed() == keyed),
+                    queue -> parameters(Lane.Id.withoutKey(queue)),
+                    LaneTable::read));
+        }
+        // MySQL also finds a corrupt row whose name has trailing spaces.
+        due.forEach((queue, lanes) -> lanes.removeIf(lane -> !lane.id().task().equals(queue.task())));
+        return due;
+    }
+
+    void save(Collection<Lane> changed, Collection<Lane.Id> empty) throws SQLException {
+        session.batch(SAVE, changed, lane -> {
+            Map<String, Object> values = parameters(lane.id());
+            values.put("turn", SqlSession.nullable(lane.blockedBy() == null ? lane.turn() : null, Types.TIMESTAMP));
+            values.put("dueAt", lane.dueAt());
+            values.put("limits", SqlSession.nullable(lane.limits(), Types.VARCHAR));
+            values.put("blockedBy", SqlSession.nullable(lane.blockedBy(), Types.VARCHAR));
+            return values;
+        });
+        session.batch(DELETE, empty, LaneTable::parameters);
+    }
+
+    /** Wakes a bounded number of the lanes that sleep because of other limits than the current ones. */
+    void wakeForLimits(List<TaskQueue> queues, LimitUsage usage) throws SQLException {
+        List<Lane> lanes = select(UNDER_OTHER_LIMITS, queues.stream(), queue -> {
+            Map<String, Object> parameters = parameters(Lane.Id.withoutKey(queue));
+            parameters.put("limits", usage.fingerprint(queue.task()));
+            return parameters;
+        });
+        save(lanes.stream().map(lane -> lane.woken(now)).toList(), List.of());
+    }
+
+    /** Creates, wakes or deletes the lanes of the signals. Reads the tasks of a lane only if no signal has a due time. */
+    void apply(List<Signal> signals) throws SQLException {
+        Set<Lane.Id> changed = new HashSet<>();
+        Map<Lane.Id, Instant> dueTimes = new HashMap<>();
+        for (Signal signal : signals) {
+            changed.add(signal.lane());
+            if (signal.dueAt() != null) {
+                dueTimes.merge(signal.lane(), signal.dueAt(), StoredTimes::earlier);
+            }
+        }
+        Predicate<Lane.Id> withoutTask = id -> !dueTimes.containsKey(id);
+        SubqueryBatch.byItem(
+                        session,
+                        FIRST_DUE_TIME,
+                        Map.of(),
+                        changed.stream().filter(withoutTask),
+                        LaneTable::parameters,
+                        row -> Instant.ofEpochMilli(row.getLong("due_at")))
+                .forEach((id, first) -> first.forEach(dueAt -> dueTimes.put(id, dueAt)));
+        save(List.of(), changed.stream().filter(withoutTask).toList());
+        wake(changed, dueTimes);
+    }
+
+    /**
+     * Wakes the lanes whose tasks have changed, and the lanes that these tasks block.
+     *
+     * @param dueTimes the earliest due time of the new tasks in some of the changed lanes
+     */
+    void wake(Set<Lane.Id> changed, Map<Lane.Id, Instant> dueTimes) throws SQLException {
+        Set<List<String>> keysAndNames =
+                changed.stream().map(id -> List.of(id.key(), id.task())).collect(Collectors.toSet());
+        Map<Lane.Id, Lane> lanes = new HashMap<>();
+        dueTimes.forEach((id, dueAt) -> lanes.put(id, new Lane(id, dueAt, dueAt)));
+        List<Signal> forwarded = new ArrayList<>();
+        for (Lane stored : select(OF_KEY, changed.stream().map(Lane.Id::key), key -> Map.of("key", key))) {
+            Lane.Id id = stored.id();
+            Instant dueAt = dueTimes.get(id);
+            if (locked.contains(id.task())) {
+                lanes.put(id, dueAt == null ? stored.woken(now) : stored.withTask(dueAt, now));
+                lanes.remove(id, stored); // An unchanged lane needs no write.
+            } else if (stored.blockedBy() != null && keysAndNames.contains(List.of(id.key(), stored.blockedBy()))) {
+                // Only the holder of that name's lock may write the lane.
+                forwarded.add(new Signal(id, null));
+            }
+        }
+        save(lanes.values(), List.of());
+        LaneSignals.insert(session, forwarded);
+    }
+
+    private <K> List<Lane> select(String sql, Stream<K> items, Function<K, Map<String, ?>> parameters)
+            throws SQLException {
+        return SubqueryBatch.byItem(session, sql, Map.of(), items, parameters, LaneTable::read).values().stream()
+                .flatMap(List::stream)
+                .toList();
+    }
+}

@@ -1,0 +1,224 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.ClusterLimits;
+import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.LimitUsage;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and claims the tasks of lanes for one {@link ControlledClaim}. No statement waits for a row of the task table. Tasks may change
+ * during the claim, but each such change inserts a {@linkplain LaneSignals signal} for the next claim.
+ */
+final class LaneTasks {
+
+    private static final String HELD = """
+            SELECT key_hash, task, priority FROM {tasks} {index held}
+            WHERE cluster = {cluster} AND worker >= '' AND {filter state = 'RUNNING' AND task IN (:tasks)}
+            ORDER BY {h2 cluster,} worker {limit 2147483647}
+            """;
+
+    private static final String COLUMNS =
+            """
+            id, %s, due_at, place, predecessor, state, CASE WHEN %s THEN 1 ELSE 0 END AS claimable FROM {tasks} t
+            """.formatted(LaneTable.ID, JdbcClaim.claimable(":signature#", ":leftToOthers#"));
+
+    /** Selects the waiting tasks of a lane with a key, by due time and position. */
+    static final String IN_LANE = """
+            {index in_lane} WHERE %s AND key_hash = :key# AND ready_at >= {earliest}
+            ORDER BY {h2 cluster, %s,} ready_at, place
+            """.formatted(LaneTable.IN_QUEUE, LaneTable.ID);
+
+    private static final String FIRST_OF_KEY = "({first :size SELECT # AS slot, %s %s})".formatted(COLUMNS, IN_LANE);
+
+    private static final String FIRST_WITHOUT_KEY = """
+            ({first :size SELECT # AS slot, %s {index ready}
+              WHERE cluster = {cluster} AND task = :task# AND signature_hash = %s
+                AND ready_level = 2 * :priority# AND ready_at >= {earliest}
+              ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at})
+            """.formatted(COLUMNS, TaskTables.hash(":signature#"));
+
+    private static final String HEAD = """
+            ({first 1 SELECT # AS slot, %s {index order}
+              WHERE cluster = {cluster} AND key_hash = :key# AND task = :task# AND open_place >= 0
+              ORDER BY {h2 cluster, key_hash, task,} open_place})
+            UNION ALL
+            ({first 1 SELECT # AS slot, id, key_hash, task, priority, due_at, place, predecessor, state, 0 FROM {history} {index history_order}
+              WHERE cluster = {cluster} AND key_hash = :key# AND task = :task# AND open_place >= 0
+              ORDER BY {h2 cluster, key_hash, task,} open_place})
+            """.formatted(COLUMNS);
+
+    private static final String LOCK = """
+            SELECT %s {primaryKey}
+            WHERE id IN (:ids) AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
+            FOR UPDATE SKIP LOCKED
+            """.formatted(COLUMNS.replace("#", ""));
+
+    private static final String READ =
+            "SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
+
+    /**
+     * A task that a claim considers.
+     *
+     * @param position the place of the task in the order of its key
+     * @param claimable whether the task is due, and the claiming node may execute it
+     */
+    record Candidate(
+            String id,
+            Lane.Id lane,
+            String state,
+            Instant dueAt,
+            long position,
+            @Nullable String predecessor,
+            boolean claimable) {
+
+        static Candidate read(ResultSet row) throws SQLException {
+            return new Candidate(
+                    row.getString("id"),
+                    LaneTable.id(row),
+                    row.getString("state"),
+                    Instant.ofEpochMilli(row.getLong("due_at")),
+                    row.getLong("place"),
+                    row.getString("predecessor"),
+                    row.getInt("claimable") == 1);
+        }
+
+        /** Returns whether this head makes the lane sleep. A quarantined row does not, because fixing it by hand writes no signal. */
+        boolean blocks(Lane.Id other) {
+            return !lane.equals(other) || state.equals("PARKED") || state.equals("FAILED");
+        }
+    }
+
+    private final TaskStoreConnections connections;
+    private final SqlSession session;
+    private final ClaimRequest request;
+    private final TaskRows claimed;
+
+    LaneTasks(TaskStoreConnections connections, SqlSession session, ClaimRequest request) {
+        this.connections = connections;
+        this.session = session;
+        this.request = request;
+        claimed = new TaskRows(session, connections.encryptedColumns());
+    }
+
+    /** Counts the running tasks of the limits. */
+    static LimitUsage usage(SqlSession session, List<TaskLimit> limits, Instant now) throws SQLException {
+        LimitUsage usage = new LimitUsage(limits, now);
+        List<String> names = limits.stream()
+                .filter(ClusterLimits::countsRunningTasks)
+                .flatMap(limit -> limit.tasks().stream())
+                .distinct()
+                .toList();
+        if (!names.isEmpty()) {
+            session.query(HELD, Map.of("tasks", names), LaneTable::id)
+                    .forEach(lane -> usage.addHeld(lane.task(), lane.key()));
+        }
+        return usage;
+    }
+
+    TaskRows claimed() {
+        return claimed;
+    }
+
+    /** Returns the first tasks of each lane, due or not, by due time and position. */
+    Map<Lane.Id, List<Candidate>> firstTasks(List<Lane.Id> lanes, int atMostEach) throws SQLException {
+        Map<Lane.Id, List<Candidate>> tasks = new HashMap<>();
+        for (boolean keyed : List.of(true, false)) {
+            tasks.putAll(SubqueryBatch.byItem(
+                    session,
+                    keyed ? FIRST_OF_KEY : FIRST_WITHOUT_KEY,
+                    common(Map.of("size", atMostEach)),
+                    lanes.stream().filter(lane -> keyed != lane.key().equals(Lane.NO_KEY)),
+                    lane -> parameters(lane.task(), LaneTable.parameters(lane)),
+                    Candidate::read));
+        }
+        tasks.values()
+                .forEach(each ->
+                        each.sort(Comparator.comparing(Candidate::dueAt).thenComparingLong(Candidate::position)));
+        return tasks;
+    }
+
+    /**
+     * Returns the <em>head</em> of each lane's key, which is the task with the lowest position among those that share the order and are
+     * open, PARKED, quarantined, or FAILED and unresolved.
+     */
+    Map<Lane.Id, Candidate> heads(List<Lane.Id> lanes, LimitUsage usage) throws SQLException {
+        record Search(Lane.Id lane, String task) {}
+        Map<Search, List<Candidate>> found = SubqueryBatch.byItem(
+                session,
+                HEAD,
+                common(Map.of()),
+                lanes.stream()
+                        .flatMap(lane -> usage.orderedWith(lane.task()).stream().map(task -> new Search(lane, task))),
+                search -> parameters(search.lane.task(), Map.of("key", search.lane.key(), "task", search.task)),
+                Candidate::read);
+        Map<Lane.Id, Candidate> heads = new HashMap<>();
+        found.forEach((search, tasks) ->
+                tasks.forEach(task -> heads.merge(search.lane, task, (a, b) -> a.position() <= b.position() ? a : b)));
+        return heads;
+    }
+
+    /** Protects tasks from changes until the claim ends. Returns those that are unchanged and not locked by others. */
+    Set<Candidate> lock(List<Candidate> tasks) throws SQLException {
+        Set<Candidate> locked = new HashSet<>();
+        for (String name : request.tasks().keySet()) {
+            List<String> ids = tasks.stream()
+                    .filter(task -> task.lane().task().equals(name))
+                    .map(Candidate::id)
+                    .toList();
+            for (List<String> batch : SqlSession.partition(ids)) {
+                locked.addAll(session.query(LOCK, parameters(name, common(Map.of("ids", batch))), Candidate::read));
+            }
+        }
+        locked.retainAll(Set.copyOf(tasks));
+        return locked;
+    }
+
+    /** Claims locked tasks. */
+    void claim(List<String> ids, Instant now) throws SQLException {
+        TaskRows rows = new TaskRows(session, connections.encryptedColumns());
+        for (List<String> batch : SqlSession.partition(ids)) {
+            rows.select(READ, Map.of("ids", batch));
+        }
+        claimed.corrupt().addAll(rows.corrupt());
+        List<TaskRecord> changed = rows.tasks().stream()
+                .sorted(Comparator.comparingInt(task -> ids.indexOf(task.id())))
+                .map(task -> request.claim(task, now))
+                .toList();
+        session.batch(TaskUpdates.UPDATE, changed, task -> connections.values(Column.UPDATED_COLUMNS, task));
+        List<TaskRecord> stored = changed.stream()
+                .map(task -> task.withVersion(task.version() + 1))
+                .toList();
+        claimed.tasks().addAll(stored);
+    }
+
+    /** Adds the parameters that are the same for all tasks. */
+    private Map<String, Object> common(Map<String, ?> others) {
+        Map<String, Object> parameters = new HashMap<>(others);
+        parameters.put("node", request.holder().nodeId());
+        parameters.put("worker", request.holder().worker());
+        return parameters;
+    }
+
+    /** Adds the parameters that determine whether a task of this name is claimable. */
+    private Map<String, Object> parameters(String task, Map<String, ?> others) {
+        ClaimRequest.Claimable wanted = Objects.requireNonNull(request.tasks().get(task));
+        Map<String, Object> parameters = new HashMap<>(others);
+        parameters.put("signature", wanted.signature());
+        parameters.put("leftToOthers", JdbcClaim.leftToOthersMillis(request, wanted));
+        return parameters;
+    }
+}

@@ -1,0 +1,81 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.LimitUsage;
+import org.hatask.internal.durable.LimitUsage.RateId;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
+
+/** Reads and writes the last start under each rate. A writer holds the {@linkplain ControlLocks lock} of the limit. */
+final class RateTable {
+
+    private static final String LAST_START = """
+            (SELECT # AS slot, last_start_at FROM {rates} {primaryKey}
+             WHERE cluster = {cluster} AND limit_name = :limit# AND key_hash = :key# AND per_key = (:perKey# = 1) LIMIT 1)
+            """;
+
+    private static final String SAVE = """
+            {postgresql INSERT}{mysql REPLACE}{h2 MERGE} INTO {rates} (cluster, limit_name, key_hash, per_key, last_start_at, keep_until)
+            VALUES ({cluster}, :limit, :key, :perKey = 1, :at, :keepUntil)
+            {postgresql ON CONFLICT (cluster, limit_name, key_hash, per_key) DO UPDATE SET last_start_at = :at, keep_until = :keepUntil}
+            """;
+
+    /** The lower bound selects the partial index of PostgreSQL. */
+    private static final String EXPIRED = """
+            {first %s SELECT limit_name, per_key, key_hash FROM {rates} {index rate_expiry}
+             WHERE cluster = {cluster} AND {postgresql keep_until > '-infinity' AND} keep_until < {now} ORDER BY {h2 cluster,} keep_until}
+            """.formatted(SqlSession.MAX_LIST);
+
+    private static final String DELETE = """
+            DELETE FROM {rates}
+            WHERE cluster = {cluster} AND limit_name = :limit AND key_hash = :key AND per_key = (:perKey = 1) AND keep_until < {now}
+            """;
+
+    private RateTable() {}
+
+    /** Adds the last starts that the usage still needs for these lanes. */
+    static void load(SqlSession session, LimitUsage usage, List<Lane.Id> lanes) throws SQLException {
+        Stream<RateId> missing = lanes.stream()
+                .flatMap(lane -> usage.rateIds(lane.task(), lane.key()).stream())
+                .filter(id -> !usage.hasLastStart(id));
+        SubqueryBatch.byItem(
+                        session,
+                        LAST_START,
+                        Map.of(),
+                        missing,
+                        RateTable::parameters,
+                        row -> SqlTimes.require(row, "last_start_at"))
+                .forEach((id, stored) -> usage.addLastStart(id, stored.isEmpty() ? Instant.EPOCH : stored.get(0)));
+    }
+
+    static void save(SqlSession session, LimitUsage usage) throws SQLException {
+        session.batch(SAVE, usage.newStarts().entrySet(), start -> {
+            Map<String, Object> values = new HashMap<>(parameters(start.getKey()));
+            values.put("at", start.getValue().at());
+            values.put("keepUntil", start.getValue().keepUntil());
+            return values;
+        });
+    }
+
+    /** Returns at most {@link SqlSession#MAX_LIST} rates whose last start no longer delays anything. */
+    static List<RateId> expired(SqlSession session) throws SQLException {
+        return session.query(
+                EXPIRED,
+                Map.of(),
+                row -> new RateId(row.getString("limit_name"), row.getBoolean("per_key"), row.getString("key_hash")));
+    }
+
+    static void deleteIfExpired(SqlSession session, List<RateId> rates) throws SQLException {
+        session.batch(DELETE, rates, RateTable::parameters);
+    }
+
+    private static Map<String, ?> parameters(RateId id) {
+        return Map.of("limit", id.limit(), "key", id.key(), "perKey", id.perKey() ? 1L : 0L);
+    }
+}
