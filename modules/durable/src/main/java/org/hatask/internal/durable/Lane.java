@@ -5,7 +5,6 @@ import static org.hatask.internal.durable.StoredTimes.later;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Objects;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -34,12 +33,12 @@ public record Lane(
     /**
      * Identifies a lane.
      *
-     * @param key the {@linkplain #keyOf hash of the key}
+     * @param key the hash of the key, or {@link #NO_KEY}
      */
     public record Id(String key, String task, int priority) {
 
-        public static Id of(TaskRecord task) {
-            return new Id(keyOf(task.flow()), task.task(), task.flow().priority());
+        public static Id of(TaskRecord task, String keyHash) {
+            return new Id(keyHash, task.task(), task.flow().priority());
         }
 
         public static Id withoutKey(TaskQueue queue) {
@@ -50,11 +49,6 @@ public record Lane(
     /** Creates a lane that no limit keeps asleep. */
     public Lane(Id id, Instant turn, Instant dueAt) {
         this(id, turn, dueAt, null, null);
-    }
-
-    /** Returns the {@link KeyHash} of the key, or {@link #NO_KEY}. */
-    public static String keyOf(TaskFlow flow) {
-        return Objects.requireNonNullElse(KeyHash.of(flow), NO_KEY);
     }
 
     public static boolean hasKey(TaskFlow flow) {

@@ -41,8 +41,8 @@ public final class Sealer {
      */
     public Sealer(List<byte[]> clusterKeys, String scope) {
         for (byte[] clusterKey : clusterKeys) {
-            byte[] key = derive(clusterKey, "ha-task durable tasks " + scope);
-            derivedKeysById.put(HexFormat.of().formatHex(derive(key, "key id"), 0, 8), key);
+            byte[] key = hmac(clusterKey, "ha-task durable tasks " + scope);
+            derivedKeysById.put(HexFormat.of().formatHex(hmac(key, "key id"), 0, 8), key);
         }
         keyIds = List.copyOf(derivedKeysById.keySet());
     }
@@ -89,16 +89,17 @@ public final class Sealer {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(
                 mode,
-                new SecretKeySpec(derive(key, "value " + location), "AES"),
+                new SecretKeySpec(hmac(key, "value " + location), "AES"),
                 new GCMParameterSpec(8 * TAG_BYTES, nonce, 0, NONCE_BYTES));
         return cipher;
     }
 
-    private static byte[] derive(byte[] key, String purpose) {
+    /** Returns the HMAC-SHA256 of a text. */
+    public static byte[] hmac(byte[] key, String text) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8));
+            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("HmacSHA256 is not available", e);
         }

@@ -137,6 +137,13 @@ CREATE TABLE IF NOT EXISTS ha_task_key (
     PRIMARY KEY (cluster, task, idempotency_key)
 );
 
+-- The random secret with which a cluster computes key_hash. Copy this table together with the tasks.
+CREATE TABLE IF NOT EXISTS ha_task_secret (
+    cluster          VARCHAR NOT NULL,
+    key_hash_secret  VARCHAR(255) NOT NULL,
+    PRIMARY KEY (cluster)
+);
+
 -- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
     cluster          VARCHAR NOT NULL,

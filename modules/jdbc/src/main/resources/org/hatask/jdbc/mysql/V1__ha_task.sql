@@ -138,6 +138,13 @@ CREATE TABLE IF NOT EXISTS ha_task_key (
     PRIMARY KEY (cluster, task, idempotency_key)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
+-- The random secret with which a cluster computes key_hash. Copy this table together with the tasks.
+CREATE TABLE IF NOT EXISTS ha_task_secret (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    key_hash_secret  VARCHAR(255) NOT NULL,
+    PRIMARY KEY (cluster)
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
 -- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
 CREATE TABLE IF NOT EXISTS ha_task_worker (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,

@@ -15,7 +15,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.KeyHash;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -42,7 +42,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
             text("failure_of", TaskRecord::failureOf),
-            text("key_hash", task -> KeyHash.of(task.flow())),
+            text("key_hash", task -> null),
             new Column("ordered", ColumnType.FLAG, task -> task.flow().ordered()),
             number(POSITION, task -> null),
             text("predecessor", task -> task.flow().predecessor()),
@@ -196,10 +196,16 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         };
     }
 
-    /** Returns the value to store for a task. Also supplies the id of the encryption key, which a record does not have. */
+    /** Returns the value to store for a task. Also supplies the values that depend on a secret, which a record does not have. */
     @Nullable
     Object stored(TaskRecord task, EncryptedColumns encrypted) {
-        Object plain = name.equals(EncryptedColumns.KEY_ID) ? encrypted.keyForWriting() : value.apply(task);
+        Object plain =
+                switch (name) {
+                    case EncryptedColumns.KEY_ID -> encrypted.keyForWriting();
+                    case "key_hash" ->
+                        Lane.hasKey(task.flow()) ? encrypted.keyHash(task.flow().key()) : null;
+                    default -> value.apply(task);
+                };
         return plain instanceof String text && ENCRYPTED.contains(name)
                 ? encrypted.seal(encrypted.keyForWriting() == null ? "" : boundTo(task), name, text)
                 : plain;

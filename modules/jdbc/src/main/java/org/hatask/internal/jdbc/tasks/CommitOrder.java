@@ -38,14 +38,15 @@ final class CommitOrder {
     private final String task;
     private final Lane.Id lane;
 
-    private CommitOrder(ApplicationTransaction.Joinable transaction, TaskRecord first) {
+    private CommitOrder(ApplicationTransaction.Joinable transaction, TaskRecord first, EncryptedColumns encrypted) {
         this.transaction = transaction;
         task = first.task();
-        lane = Lane.Id.of(first);
+        lane = LaneSignals.laneOf(first, encrypted);
     }
 
     /** Registers tasks that the transaction has tried to insert. A task that was not inserted has no row, and changes nothing. */
-    static void register(ApplicationTransaction.Joinable transaction, List<TaskRecord> tasks) {
+    static void register(
+            ApplicationTransaction.Joinable transaction, List<TaskRecord> tasks, EncryptedColumns encrypted) {
         List<TaskRecord> ordered =
                 tasks.stream().filter(task -> task.flow().ordered()).toList();
         if (ordered.isEmpty()) {
@@ -53,7 +54,7 @@ final class CommitOrder {
         }
         List<String> ids = transaction.orderedTasks();
         if (ids.isEmpty()) {
-            new CommitOrder(transaction, ordered.get(0)).schedule();
+            new CommitOrder(transaction, ordered.get(0), encrypted).schedule();
         }
         ordered.forEach(task -> ids.add(task.id()));
     }

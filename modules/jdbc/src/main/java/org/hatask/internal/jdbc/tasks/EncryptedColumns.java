@@ -5,12 +5,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.Encryption.Mode;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +44,21 @@ final class EncryptedColumns {
 
     private final Mode mode;
     private final Sealer sealer;
+    private final KeyHashSecret hashSecret = new KeyHashSecret();
 
     EncryptedColumns(JdbcStoreSettings settings) {
         mode = settings.encryption().mode();
         sealer = new Sealer(settings.encryption().keys(), settings.cluster());
+    }
+
+    /** Loads the secret of {@link #keyHash}. */
+    void refreshHashSecret(SqlSession session) throws SQLException {
+        hashSecret.refresh(session, this);
+    }
+
+    /** Returns the short form of a task key, which the indexes use. Ordered tasks without a key share the empty key. */
+    String keyHash(@Nullable String key) {
+        return hashSecret.hash(Objects.requireNonNullElse(key, ""));
     }
 
     /** Returns the id of the key of new values; null if this node does not encrypt. */

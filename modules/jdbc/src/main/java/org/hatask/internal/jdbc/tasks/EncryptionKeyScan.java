@@ -208,6 +208,10 @@ final class EncryptionKeyScan {
     }
 
     private void finishPass() {
+        connections.runReadCommitted(session -> {
+            connections.encryptedColumns().refreshHashSecret(session);
+            return true;
+        });
         withoutKeyInPass += schedules.countWithoutKey();
         updateWithoutKey(withoutKeyInPass);
         boolean complete = outdatedInPass == 0 && withoutKeyInPass == 0;

@@ -243,7 +243,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
             // insertion can also search on another connection.
             List<TaskRecord> stored = joinable.write(
                     tasks.get(0).task(), new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
-            CommitOrder.register(joinable, tasks);
+            CommitOrder.register(joinable, tasks, connections.encryptedColumns());
             return stored;
         }
         // A task with a key may wait for another transaction, and would block its whole commit group.
@@ -262,7 +262,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
         if (joinable != null) {
             TaskRecord stored =
                     joinable.write(task.task(), new TaskReplacement(task, connections, joinable.lockedTasks())::write);
-            CommitOrder.register(joinable, List.of(task));
+            CommitOrder.register(joinable, List.of(task), connections.encryptedColumns());
             return stored;
         }
         return withKeyPermit(

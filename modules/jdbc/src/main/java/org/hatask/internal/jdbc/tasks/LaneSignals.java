@@ -84,19 +84,20 @@ final class LaneSignals {
     private final Map<TaskQueue, String> cursors = new ConcurrentHashMap<>();
 
     /** Inserts the signals for these new records of tasks. */
-    static void write(SqlSession session, List<TaskRecord> tasks) throws SQLException {
-        insert(session, signals(tasks));
+    static void write(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted) throws SQLException {
+        insert(session, signals(tasks, encrypted));
     }
 
     /** Inserts the signals for new tasks, and returns the position of each task that has a key, by its id. */
-    static Map<String, Long> writeWithPositions(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+    static Map<String, Long> writeWithPositions(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
+            throws SQLException {
         List<TaskRecord> keyed =
                 tasks.stream().filter(task -> Lane.hasKey(task.flow())).toList();
-        List<Signal> signals = signals(keyed);
+        List<Signal> signals = signals(keyed, encrypted);
         if (keyed.isEmpty()) {
             return Map.of();
         }
-        Signal first = signals.isEmpty() ? new Signal(Lane.Id.of(keyed.get(0)), null) : signals.remove(0);
+        Signal first = signals.isEmpty() ? new Signal(laneOf(keyed.get(0), encrypted), null) : signals.remove(0);
         insert(session, signals);
         return positions(session, first, keyed.stream().map(TaskRecord::id).toList());
     }
@@ -114,14 +115,19 @@ final class LaneSignals {
         return positions;
     }
 
-    private static List<Signal> signals(List<TaskRecord> tasks) {
+    /** Returns the lane of a task that has a key. */
+    static Lane.Id laneOf(TaskRecord task, EncryptedColumns encrypted) {
+        return Lane.Id.of(task, encrypted.keyHash(task.flow().key()));
+    }
+
+    private static List<Signal> signals(List<TaskRecord> tasks, EncryptedColumns encrypted) {
         Set<Signal> signals = new HashSet<>();
         Map<Lane.Id, Instant> dueTimes = new HashMap<>();
         for (TaskRecord task : tasks) {
             if (Lane.contains(task)) {
-                dueTimes.merge(Lane.Id.of(task), task.dueAt(), StoredTimes::earlier);
+                dueTimes.merge(laneOf(task, encrypted), task.dueAt(), StoredTimes::earlier);
             } else if (Lane.isWokenBy(task)) {
-                signals.add(new Signal(Lane.Id.of(task), null));
+                signals.add(new Signal(laneOf(task, encrypted), null));
             }
         }
         dueTimes.forEach((lane, dueAt) -> signals.add(new Signal(lane, dueAt)));

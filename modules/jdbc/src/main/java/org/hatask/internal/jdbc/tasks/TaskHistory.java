@@ -148,7 +148,7 @@ record TaskHistory(TaskStoreConnections connections, CorruptRowQuarantine quaran
             return false;
         }
         TaskInsertion.insert(session, List.of(changed), positions, connections.encryptedColumns());
-        LaneSignals.write(session, List.of(changed));
+        LaneSignals.write(session, List.of(changed), connections.encryptedColumns());
         return true;
     }
 

@@ -95,7 +95,11 @@ final class TaskInsertion {
                 newTasks.add(task);
             }
         }
-        insert(session, newTasks, LaneSignals.writeWithPositions(session, newTasks), encryptedColumns);
+        insert(
+                session,
+                newTasks,
+                LaneSignals.writeWithPositions(session, newTasks, encryptedColumns),
+                encryptedColumns);
         return stored;
     }
 

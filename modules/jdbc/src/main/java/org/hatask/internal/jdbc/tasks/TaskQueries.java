@@ -14,7 +14,6 @@ import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -381,7 +380,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 + ") p ORDER BY submitted_at DESC, id DESC LIMIT :atMost";
         Map<String, Object> parameters = new HashMap<>(Map.of("atMost", atMost));
         if (taskKey != null) {
-            parameters.put("key", KeyHash.of(taskKey));
+            parameters.put("key", connections.encryptedColumns().keyHash(taskKey));
         }
         if (after != null) {
             parameters.putAll(Map.of("time", after.submittedAt().toEpochMilli(), "id", after.id()));

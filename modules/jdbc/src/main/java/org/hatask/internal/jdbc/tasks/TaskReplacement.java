@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.internal.durable.Lane;
@@ -79,21 +80,28 @@ record TaskReplacement(
     private TaskRecord insert(SqlSession session, TaskRecord next) throws SQLException {
         List<TaskRecord> tasks = List.of(next);
         TaskInsertion.insert(
-                session, tasks, LaneSignals.writeWithPositions(session, tasks), connections.encryptedColumns());
+                session,
+                tasks,
+                LaneSignals.writeWithPositions(session, tasks, connections.encryptedColumns()),
+                connections.encryptedColumns());
         return next.withVersion(next.version() + 1);
     }
 
     /** The task keeps its position in the order of its key. With another key, it becomes the last task of that key. */
     private TaskRecord overwrite(SqlSession session, TaskRecord owner, TaskRecord next) throws SQLException {
         Map<String, Object> values = connections.values(Column.ALL, next);
-        if (Lane.keyOf(owner.flow()).equals(Lane.keyOf(next.flow()))) {
-            LaneSignals.write(session, List.of(next));
+        if (Lane.hasKey(owner.flow()) == Lane.hasKey(next.flow())
+                && Objects.equals(owner.flow().key(), next.flow().key())) {
+            LaneSignals.write(session, List.of(next), connections.encryptedColumns());
             session.update(OVERWRITE_IN_PLACE, values);
         } else {
             if (Lane.hasKey(owner.flow())) {
-                LaneSignals.insert(session, List.of(new LaneSignals.Signal(Lane.Id.of(owner), null)));
+                LaneSignals.insert(
+                        session,
+                        List.of(new LaneSignals.Signal(
+                                LaneSignals.laneOf(owner, connections.encryptedColumns()), null)));
             }
-            LaneSignals.writeWithPositions(session, List.of(next))
+            LaneSignals.writeWithPositions(session, List.of(next), connections.encryptedColumns())
                     .values()
                     .forEach(place -> values.put(Column.POSITION, place));
             session.update(OVERWRITE, values);

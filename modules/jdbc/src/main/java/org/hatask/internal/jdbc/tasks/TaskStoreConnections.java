@@ -85,26 +85,27 @@ final class TaskStoreConnections implements AutoCloseable {
     }
 
     TaskStoreConnections(ConnectionPool pool, JdbcStoreSettings settings) {
-        this(pool, settings, new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
+        this(pool, settings, new EncryptedColumns(settings), new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
     }
 
     private TaskStoreConnections(
             ConnectionPool pool,
             JdbcStoreSettings settings,
+            EncryptedColumns encryptedColumns,
             AtomicBoolean tablesChecked,
             AtomicReference<Duration> clockOffset) {
         this.clockOffset = clockOffset;
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
-        encryptedColumns = new EncryptedColumns(settings);
+        this.encryptedColumns = encryptedColumns;
         errors = new SqlErrors(settings);
         defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
     /** Returns an instance that accesses the same tables through another pool. */
     TaskStoreConnections withPool(ConnectionPool other) {
-        return new TaskStoreConnections(other, settings, tablesChecked, clockOffset);
+        return new TaskStoreConnections(other, settings, encryptedColumns, tablesChecked, clockOffset);
     }
 
     Duration clockOffset() {
@@ -180,6 +181,8 @@ final class TaskStoreConnections implements AutoCloseable {
             List<String> probes =
                     TaskTables.PROBES.stream().map(sqlDialect::sql).toList();
             settings.schema().ensure(connection, settings.createTables(), probes);
+            encryptedColumns.refreshHashSecret(
+                    new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), false));
             tablesChecked.set(true);
         }
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from

@@ -57,6 +57,7 @@ final class TaskTables {
                         Map.entry("indexPrefix", StringUtils.unqualify(settings.prefix())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),
+                        Map.entry("secrets", table + "_secret"),
                         Map.entry("keys", table + "_key"),
                         Map.entry("workers", table + "_worker"),
                         Map.entry("control", settings.prefix() + "control"),

@@ -114,7 +114,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
     boolean replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
         List<TaskRecord> sorted =
                 changed.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
-        LaneSignals.write(session, sorted);
+        LaneSignals.write(session, sorted, connections.encryptedColumns());
         List<Boolean> written = lockAndUpdate(session, sorted);
         boolean all = true;
         for (int i = 0; i < sorted.size(); i++) {
@@ -159,7 +159,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             return connections.runReadCommitted(statements);
         }
         return connections.runInTransaction(session -> {
-            LaneSignals.write(session, tasks);
+            LaneSignals.write(session, tasks, connections.encryptedColumns());
             return statements.run(session);
         });
     }

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +25,7 @@ import org.hatask.TaskState;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
-import org.hatask.internal.durable.KeyHash;
+import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
@@ -140,7 +141,7 @@ abstract class BoundedWorkConformanceTest {
                 BACKLOG,
                 "PENDING",
                 Map.of("task", "'ranked'", "priority", "9", "due_at", "" + TOMORROW));
-        String keys = "CASE WHEN n <= 3 THEN '%s' ELSE '%s' END".formatted(KeyHash.of("rare"), KeyHash.of("common"));
+        String keys = "CASE WHEN n <= 3 THEN '%s' ELSE '%s' END".formatted(keyHash("rare"), keyHash("common"));
         insert(
                 "ha_task_history",
                 "ended",
@@ -412,5 +413,12 @@ abstract class BoundedWorkConformanceTest {
         columns.putAll(special);
         jdbc.execute("INSERT INTO " + table + " (" + String.join(", ", columns.keySet()) + ") SELECT "
                 + String.join(", ", columns.values()) + " FROM " + numbers(count));
+    }
+
+    private String keyHash(String key) {
+        byte[] secret = jdbc.queryForObject(
+                        "SELECT key_hash_secret FROM ha_task_secret WHERE cluster = 'shop'", String.class)
+                .getBytes(StandardCharsets.UTF_8);
+        return HexFormat.of().formatHex(Sealer.hmac(secret, key), 0, 16);
     }
 }

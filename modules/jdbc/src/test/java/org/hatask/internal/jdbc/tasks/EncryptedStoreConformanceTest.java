@@ -19,14 +19,19 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.awaitility.Awaitility;
 import org.hatask.BatchState;
 import org.hatask.NodeLoss;
+import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
+import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -69,11 +74,18 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     protected TaskStore newStore() {
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
-        store = open(Mode.ON, KEY);
+        open(Mode.ON, KEY);
         Stream.of("", "_history", "_key", "_worker", "_lane", "_signal", "_rate", "_batch", "_chunk", "_activity")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         jdbc.execute("DELETE FROM ha_control");
+        store = openFirst(Mode.ON, KEY);
         return store;
+    }
+
+    /** Opens a store as the first node of its cluster, which creates the secret of the key hashes. */
+    private JdbcTaskStore openFirst(Mode mode, byte[]... keys) {
+        jdbc.execute("DELETE FROM ha_task_secret");
+        return open(mode, keys);
     }
 
     @Override
@@ -89,6 +101,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     @AfterEach
     void closePool() {
         opened.forEach(JdbcTaskStore::close);
+        jdbc.execute("DELETE FROM ha_task_secret");
         pool.close();
     }
 
@@ -205,7 +218,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     @Test
     void aPlantedUnencryptedTaskIsReportedAndNotClaimed(CapturedOutput output) {
-        TaskRecord planted = submitSecret(open(Mode.OFF));
+        TaskRecord planted = submitSecret(open(Mode.OFF, KEY));
         TaskRecord real = submitSecret(store);
 
         assertThat(claim(store)).extracting(TaskRecord::id).containsExactly(real.id());
@@ -364,6 +377,82 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     }
 
     @Test
+    void theOrderOfAKeySurvivesTurningEncryptionOnAndARotation() {
+        JdbcTaskStore plain = openFirst(Mode.OFF, OLD);
+        String secret = hashSecret();
+        List<String> ids = new ArrayList<>(List.of(submitOrdered(plain)));
+        JdbcTaskStore accepting = open(Mode.ACCEPT_UNENCRYPTED, OLD);
+        ids.add(submitOrdered(accepting));
+        ids.add(submitOrdered(plain));
+        ids.add(submitOrdered(open(Mode.OFF, OLD)));
+        scan(accepting);
+        JdbcTaskStore rotating = open(Mode.ON, KEY, OLD);
+        ids.add(submitOrdered(rotating));
+        ids.add(submitOrdered(open(Mode.ON, OLD, KEY)));
+        scan(rotating);
+        JdbcTaskStore rotated = open(Mode.ON, KEY);
+        ids.add(submitOrdered(rotated));
+
+        assertThat(hashSecret()).doesNotContain(secret);
+        assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task", String.class))
+                .hasSize(1)
+                .doesNotContain(KeyHash.of(SECRET));
+        rotated.register("w.1", LEASE);
+        ClaimRequest inOrder = new ClaimRequest(
+                new Lease("w.1", "n1"),
+                Map.of("mail", new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN, true)),
+                Duration.ZERO,
+                10,
+                false,
+                List.of(new TaskLimit("mail", Set.of("mail"), 1, null, true, true)),
+                null);
+        for (String id : ids) {
+            List<TaskRecord> claimed = Awaitility.await().until(() -> rotated.claim(inOrder), any -> !any.isEmpty());
+            assertThat(claimed).extracting(TaskRecord::id).containsExactly(id);
+            rotated.replace(List.of(Transitions.markSucceeded(claimed.get(0), store.now(), "null")));
+        }
+    }
+
+    private static String submitOrdered(TaskStore to) {
+        return to.submit(List.of(task("mail").build(to).withFlow(new TaskFlow(SECRET, 0, true, null))))
+                .get(0)
+                .id();
+    }
+
+    private String hashSecret() {
+        return jdbc.queryForObject("SELECT key_hash_secret FROM ha_task_secret", String.class);
+    }
+
+    @Test
+    void aPlantedHashSecretIsNeverUsed() {
+        jdbc.update("UPDATE ha_task_secret SET key_hash_secret = 'planted'");
+        String guessable = column("key_hash", submitSecret(open(Mode.OFF)));
+
+        assertThatThrownBy(() -> submitSecret(open(Mode.ON, KEY))).hasMessageContaining("accept-unencrypted");
+
+        jdbc.update("DELETE FROM ha_task");
+        assertThat(column("key_hash", submitSecret(open(Mode.ON, KEY)))).isNotEqualTo(guessable);
+    }
+
+    @Test
+    void aRunningNodeRestoresADeletedHashSecret() {
+        String hash = column("key_hash", submitSecret(store));
+        jdbc.update("DELETE FROM ha_task_secret");
+
+        scan(store);
+
+        assertThat(column("key_hash", submitSecret(open(Mode.ON, KEY)))).isEqualTo(hash);
+    }
+
+    @Test
+    void nodesThatStartTogetherHashAKeyAlike() throws Exception {
+        jdbc.update("DELETE FROM ha_task_secret");
+
+        assertThat(Set.copyOf(inParallel(3, i -> column("key_hash", submitSecret(open(Mode.ON, KEY))))))
+                .hasSize(1);
+    }
+
+    @Test
     void aRotationWaitsForARunningTask(CapturedOutput output) {
         JdbcTaskStore before = open(Mode.ON, OLD, KEY);
         submitSecret(before);
@@ -415,7 +504,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     @Test
     void afterARotationNoRowNeedsTheOldKey(CapturedOutput output) {
-        JdbcTaskStore before = open(Mode.ON, OLD);
+        JdbcTaskStore before = openFirst(Mode.ON, OLD);
         List<TaskRecord> tasks = fill(before);
         releaseRunning(before, tasks);
         tasks.addAll(before.submit(IntStream.range(0, 60)
