@@ -416,6 +416,9 @@ abstract class BoundedWorkConformanceTest {
     }
 
     private String keyHash(String key) {
+        try (JdbcTaskStore store = new JdbcTaskStore(jdbc.getDataSource(), JdbcTaskStoreConformanceTest.settings())) {
+            store.afterPropertiesSet(); // Creates the secret.
+        }
         byte[] secret = jdbc.queryForObject(
                         "SELECT key_hash_secret FROM ha_task_secret WHERE cluster = 'shop'", String.class)
                 .getBytes(StandardCharsets.UTF_8);
