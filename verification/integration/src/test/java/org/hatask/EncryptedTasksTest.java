@@ -168,7 +168,7 @@ class EncryptedTasksTest {
         await().untilAsserted(() -> assertThat(tables()).doesNotContain(oldId));
         nodes.stop("n1");
 
-        jdbc.update("UPDATE ha_task SET due_at = 0");
+        jdbc.update("UPDATE ha_task SET due_at = submitted_at");
         start(ENCRYPT, NEW_KEY);
         nodes.bean("n1", TaskManager.class).schedules().run("bank.pay", "rent", null);
         await().untilAsserted(() -> assertThat(PAID).containsExactlyInAnyOrder(SECRET + "-once", SECRET + "-rent"));

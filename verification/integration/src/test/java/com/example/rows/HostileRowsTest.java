@@ -145,7 +145,7 @@ class HostileRowsTest {
                 .submit()
                 .id();
         String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
-        jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = 1 WHERE id = ?", checkpoint, id);
+        jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = submitted_at WHERE id = ?", checkpoint, id);
 
         DurableTask failed = await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);
@@ -168,7 +168,7 @@ class HostileRowsTest {
                 .startAfter(Duration.ofDays(1))
                 .submit()
                 .id();
-        jdbc.update("UPDATE ha_task SET arguments = ?, due_at = 1 WHERE id = ?", arguments(value), id);
+        jdbc.update("UPDATE ha_task SET arguments = ?, due_at = submitted_at WHERE id = ?", arguments(value), id);
 
         await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);

@@ -1,5 +1,5 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
--- Open tasks, and recently finished tasks that have not moved to the history yet.
+-- Open and failed tasks.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
@@ -7,11 +7,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task             VARCHAR NOT NULL,
     signature        VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,
-    submitted_at     BIGINT  NOT NULL,
+    submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     submitted_by     VARCHAR NOT NULL,
     idempotency_key  VARCHAR,
-    due_at           BIGINT  NOT NULL,
-    expires_at       BIGINT,
+    due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    expires_at       TIMESTAMP(3) WITH TIME ZONE,
     max_attempts     INTEGER NOT NULL,
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
@@ -19,8 +19,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
-    ended_at         BIGINT,
-    failed_at        BIGINT,
+    ended_at         TIMESTAMP(3) WITH TIME ZONE,
+    failed_at        TIMESTAMP(3) WITH TIME ZONE,
     priority         INTEGER DEFAULT 0 NOT NULL,
     key_hash         VARCHAR,
     task_key         CLOB,
@@ -36,7 +36,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           CLOB,
     failure          CLOB,
     schedule_id      VARCHAR,
-    scheduled_for    BIGINT,
+    scheduled_for    TIMESTAMP(3) WITH TIME ZONE,
     batch_id         VARCHAR,
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
@@ -44,34 +44,27 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR,
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  VARCHAR,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
-        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END),
-    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END),
-    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
-        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END),
-    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END),
-    signature_hash   BIGINT GENERATED ALWAYS AS (ORA_HASH(signature)),
-    failed_task      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
-    state_group      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
-        ELSE 'UNKNOWN' END)
+    quarantined_from VARCHAR,
+    -- These columns stand for the conditions of partial indexes, which this database lacks.
+    waiting          BOOLEAN GENERATED ALWAYS AS (state IN ('PENDING', 'RETRY_WAIT')),
+    keyed            BOOLEAN GENERATED ALWAYS AS (key_hash IS NOT NULL),
+    unresolved       BOOLEAN GENERATED ALWAYS AS (failed_at IS NOT NULL AND state <> 'QUARANTINED'),
+    dismissed        BOOLEAN GENERATED ALWAYS AS (state = 'FAILED' AND failed_at IS NULL),
+    CHECK (REGEXP_LIKE(state, '^(STAGED|PENDING|RETRY_WAIT|RUNNING|PARKED|FAILED|SUCCEEDED|CANCELLED|QUARANTINED)$'))
 );
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_level, ready_at);
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, state, task, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, waiting, task, keyed, priority, due_at);
 -- H2 cannot read an index backwards.
-CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, task, signature_hash, ready_level, ready_at DESC);
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at);
-CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker);
-CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at);
-CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, priority, ready_at, place);
-CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place);
-CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, waiting, task, keyed, priority, due_at DESC);
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, waiting, expires_at);
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, unresolved, task, failed_at);
+CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, dismissed, batch_id, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, waiting, key_hash, task, priority, due_at, place);
+CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, dismissed, key_hash, task, place);
+CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);
-CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at);
-CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at DESC, id DESC);
 
--- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
+-- Succeeded and cancelled tasks. The columns have the same meaning as in ha_task.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
@@ -79,11 +72,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             VARCHAR NOT NULL,
     signature        VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,
-    submitted_at     BIGINT  NOT NULL,
+    submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     submitted_by     VARCHAR NOT NULL,
     idempotency_key  VARCHAR,
-    due_at           BIGINT  NOT NULL,
-    expires_at       BIGINT,
+    due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    expires_at       TIMESTAMP(3) WITH TIME ZONE,
     max_attempts     INTEGER NOT NULL,
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
@@ -91,8 +84,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN NOT NULL,
     last_node_id     VARCHAR,
-    ended_at         BIGINT  NOT NULL,
-    failed_at        BIGINT,
+    ended_at         TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    failed_at        TIMESTAMP(3) WITH TIME ZONE,
     priority         INTEGER DEFAULT 0 NOT NULL,
     key_hash         VARCHAR,
     task_key         CLOB,
@@ -108,25 +101,18 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           CLOB,
     failure          CLOB,
     schedule_id      VARCHAR,
-    scheduled_for    BIGINT,
+    scheduled_for    TIMESTAMP(3) WITH TIME ZONE,
     batch_id         VARCHAR,
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     encryption_key   VARCHAR,
-    failed_task      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END),
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END),
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END),
-    state_group      VARCHAR GENERATED ALWAYS AS (CASE
-        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END)
+    quarantined_from VARCHAR,
+    CHECK (REGEXP_LIKE(state, '^(SUCCEEDED|CANCELLED|QUARANTINED)$'))
 );
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since);
-CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place);
-CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, state_group, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, state, task, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, batch_id, ended_at);
+CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, state, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index);
-CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at);
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at DESC, id DESC);
 
 -- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (

@@ -1,7 +1,6 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
 -- For MySQL 8.0 or later and MariaDB 10.6 or later.
--- Open tasks, and recently finished tasks that have not moved to the history yet.
--- Rows of tasks that are not waiting have a null ready_at in the index ha_task_ready.
+-- Open and failed tasks.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
@@ -9,11 +8,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task             VARCHAR(255) NOT NULL,
     signature        TEXT         NOT NULL,
     state            VARCHAR(100) NOT NULL,
-    submitted_at     BIGINT       NOT NULL,
+    submitted_at     DATETIME(3) NOT NULL,
     submitted_by     VARCHAR(255) NOT NULL,
     idempotency_key  VARCHAR(200),
-    due_at           BIGINT       NOT NULL,
-    expires_at       BIGINT,
+    due_at           DATETIME(3) NOT NULL,
+    expires_at       DATETIME(3),
     max_attempts     INTEGER      NOT NULL,
     attempts_before  INTEGER      NOT NULL,
     failures         INTEGER      NOT NULL DEFAULT 0,
@@ -21,8 +20,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
-    ended_at         BIGINT,
-    failed_at        BIGINT,
+    ended_at         DATETIME(3),
+    failed_at        DATETIME(3),
     priority         INTEGER      NOT NULL DEFAULT 0,
     key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
     task_key         LONGTEXT,
@@ -38,7 +37,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           LONGTEXT,
     failure          LONGTEXT,
     schedule_id      VARCHAR(150),
-    scheduled_for    BIGINT,
+    scheduled_for    DATETIME(3),
     batch_id         VARCHAR(100),
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
@@ -46,32 +45,25 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           VARCHAR(255),
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
-        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
-    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
-    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
-        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
-    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
-    signature_hash   BIGINT GENERATED ALWAYS AS (CRC32(signature)) STORED,
-    failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
-        WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
-        ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_ready (cluster, task, signature_hash, ready_level, ready_at),
-    INDEX ha_task_expires (cluster, outdated_at),
-    INDEX ha_task_held (cluster, worker),
-    INDEX ha_task_ended (cluster, ended_at),
-    INDEX ha_task_in_lane (cluster, key_hash, task, priority, ready_at, place),
-    INDEX ha_task_order (cluster, key_hash, task, open_place),
-    INDEX ha_task_failed (cluster, failed_task, failed_at),
-    INDEX ha_task_in_batch (batch_id, batch_index),
-    INDEX ha_task_by_key (cluster, key_hash, task, state_group, submitted_at, id),
-    INDEX ha_task_state (cluster, task, state_group, submitted_at, id)
+    quarantined_from VARCHAR(100),
+    -- These columns stand for the conditions of partial indexes, which this database lacks.
+    waiting          BOOLEAN GENERATED ALWAYS AS (state IN ('PENDING', 'RETRY_WAIT')) STORED,
+    keyed            BOOLEAN GENERATED ALWAYS AS (key_hash IS NOT NULL) STORED,
+    unresolved       BOOLEAN GENERATED ALWAYS AS (failed_at IS NOT NULL AND state <> 'QUARANTINED') STORED,
+    dismissed        BOOLEAN GENERATED ALWAYS AS (state = 'FAILED' AND failed_at IS NULL) STORED,
+    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'SUCCEEDED', 'CANCELLED', 'QUARANTINED')),
+    INDEX ha_task_state (cluster, state, task, submitted_at, id),
+    INDEX ha_task_ready (cluster, waiting, task, keyed, priority, due_at),
+    INDEX ha_task_expires (cluster, waiting, expires_at),
+    INDEX ha_task_failed (cluster, unresolved, task, failed_at),
+    INDEX ha_task_ended (cluster, dismissed, batch_id, ended_at),
+    INDEX ha_task_in_lane (cluster, waiting, key_hash, task, priority, due_at, place),
+    INDEX ha_task_order (cluster, dismissed, key_hash, task, place),
+    INDEX ha_task_by_key (cluster, key_hash, task, state, submitted_at, id),
+    INDEX ha_task_in_batch (batch_id, batch_index)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
+-- Succeeded and cancelled tasks. The columns have the same meaning as in ha_task.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
@@ -79,11 +71,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             VARCHAR(255) NOT NULL,
     signature        TEXT         NOT NULL,
     state            VARCHAR(100) NOT NULL,
-    submitted_at     BIGINT       NOT NULL,
+    submitted_at     DATETIME(3) NOT NULL,
     submitted_by     VARCHAR(255) NOT NULL,
     idempotency_key  VARCHAR(200),
-    due_at           BIGINT       NOT NULL,
-    expires_at       BIGINT,
+    due_at           DATETIME(3) NOT NULL,
+    expires_at       DATETIME(3),
     max_attempts     INTEGER      NOT NULL,
     attempts_before  INTEGER      NOT NULL,
     failures         INTEGER      NOT NULL DEFAULT 0,
@@ -91,8 +83,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN      NOT NULL,
     last_node_id     VARCHAR(255),
-    ended_at         BIGINT       NOT NULL,
-    failed_at        BIGINT,
+    ended_at         DATETIME(3) NOT NULL,
+    failed_at        DATETIME(3),
     priority         INTEGER      NOT NULL DEFAULT 0,
     key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
     task_key         LONGTEXT,
@@ -108,24 +100,17 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           LONGTEXT,
     failure          LONGTEXT,
     schedule_id      VARCHAR(150),
-    scheduled_for    BIGINT,
+    scheduled_for    DATETIME(3),
     batch_id         VARCHAR(100),
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    failed_task      VARCHAR(255) GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
-    state_group      VARCHAR(100) GENERATED ALWAYS AS (CASE
-        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED,
-    INDEX ha_task_history_ended (cluster, retained_since),
-    INDEX ha_task_history_order (cluster, key_hash, task, open_place),
-    INDEX ha_task_history_failed (cluster, failed_task, failed_at),
-    INDEX ha_task_history_in_batch (batch_id, batch_index),
-    INDEX ha_task_history_by_key (cluster, key_hash, task, state_group, submitted_at, id),
-    INDEX ha_task_history_state (cluster, task, state_group, submitted_at, id)
+    quarantined_from VARCHAR(100),
+    CHECK (state IN ('SUCCEEDED', 'CANCELLED', 'QUARANTINED')),
+    INDEX ha_task_history_state (cluster, state, task, submitted_at, id),
+    INDEX ha_task_history_ended (cluster, batch_id, ended_at),
+    INDEX ha_task_history_by_key (cluster, key_hash, task, state, submitted_at, id),
+    INDEX ha_task_history_in_batch (batch_id, batch_index)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- The idempotency keys of the tasks in the task table and in the history table.

@@ -1,6 +1,5 @@
 -- Every row belongs to one cluster (ha.cluster), so several applications can share these tables.
--- Open tasks, and recently finished tasks that have not moved to the history yet.
--- The low fillfactor keeps the new row version on the same page when a task starts, so that no index changes.
+-- Open and failed tasks.
 -- The table is small and changes fast, so frequent vacuuming is needed.
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          TEXT COLLATE "C" NOT NULL,
@@ -9,11 +8,11 @@ CREATE TABLE IF NOT EXISTS ha_task (
     task             TEXT COLLATE "C" NOT NULL,
     signature        TEXT             NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,
-    submitted_at     BIGINT           NOT NULL,
+    submitted_at     TIMESTAMPTZ(3) NOT NULL,
     submitted_by     TEXT             NOT NULL,
     idempotency_key  TEXT,
-    due_at           BIGINT           NOT NULL,
-    expires_at       BIGINT,
+    due_at           TIMESTAMPTZ(3) NOT NULL,
+    expires_at       TIMESTAMPTZ(3),
     max_attempts     INTEGER          NOT NULL,
     attempts_before  INTEGER          NOT NULL,
     failures         INTEGER          NOT NULL DEFAULT 0,
@@ -21,8 +20,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
-    ended_at         BIGINT,
-    failed_at        BIGINT,
+    ended_at         TIMESTAMPTZ(3),
+    failed_at        TIMESTAMPTZ(3),
     priority         INTEGER          NOT NULL DEFAULT 0,
     key_hash         TEXT COLLATE "C",
     task_key         TEXT,
@@ -38,7 +37,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     result           TEXT,
     failure          TEXT,
     schedule_id      TEXT COLLATE "C",
-    scheduled_for    BIGINT,
+    scheduled_for    TIMESTAMPTZ(3),
     batch_id         TEXT COLLATE "C",
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
@@ -46,37 +45,31 @@ CREATE TABLE IF NOT EXISTS ha_task (
     worker           TEXT COLLATE "C",
     -- The claim writes this attempt. It moves to the column attempts when it ends.
     running_attempt  TEXT,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN state NOT LIKE '%SUCCEEDED'
-        AND state NOT LIKE '%CANCELLED' AND (state NOT LIKE '%FAILED' OR failed_at IS NOT NULL) THEN place END) STORED,
-    ready_at         BIGINT GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT') THEN due_at END) STORED,
-    ready_level      INTEGER GENERATED ALWAYS AS (CASE WHEN state IN ('PENDING', 'RETRY_WAIT')
-        THEN 2 * LEAST(GREATEST(priority, -1000), 1000) + CASE WHEN key_hash IS NULL THEN 0 ELSE 1 END END) STORED,
-    outdated_at      BIGINT GENERATED ALWAYS AS (CASE WHEN state = 'RETRY_WAIT' OR (state = 'PENDING' AND last_node_id IS NULL) THEN expires_at END) STORED,
-    signature_hash   INTEGER GENERATED ALWAYS AS (hashtext(signature)) STORED,
-    failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN state = 'RUNNING' THEN 'HELD'
-        WHEN state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'PARKED', 'SUCCEEDED', 'FAILED', 'CANCELLED') THEN state
-        ELSE 'UNKNOWN' END) STORED
-) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
+    quarantined_from TEXT,
+    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'SUCCEEDED', 'CANCELLED', 'QUARANTINED'))
+) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, signature_hash, ready_level, ready_at) WHERE ready_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, outdated_at) WHERE outdated_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_held ON ha_task (cluster, worker) WHERE worker IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at) WHERE ended_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, priority, ready_at, place)
-    WHERE key_hash IS NOT NULL AND ready_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
--- Finds the tasks of a key for operators. COALESCE and the last condition keep the planner from confusing this index with the others.
-CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, COALESCE(state_group, ''), submitted_at, id)
-    WHERE key_hash IS NOT NULL AND submitted_at >= 0;
+-- A condition that is always true reserves an index for the statements that repeat the condition.
+-- With stale statistics, the planner could otherwise choose the wrong index, and sort a whole backlog.
+CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, state, task, submitted_at, id)
+    WHERE submitted_at >= '-infinity';
+CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, (key_hash IS NOT NULL), priority, due_at)
+    WHERE state IN ('PENDING', 'RETRY_WAIT') AND due_at >= '-infinity';
+CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, expires_at)
+    WHERE state IN ('PENDING', 'RETRY_WAIT') AND expires_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, task, failed_at)
+    WHERE failed_at IS NOT NULL AND state <> 'QUARANTINED';
+CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, ended_at)
+    WHERE state = 'FAILED' AND failed_at IS NULL AND batch_id IS NULL;
+CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, priority, due_at, place)
+    WHERE state IN ('PENDING', 'RETRY_WAIT') AND key_hash IS NOT NULL AND due_at <= 'infinity';
+CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, place)
+    WHERE place IS NOT NULL AND (state <> 'FAILED' OR failed_at IS NOT NULL);
+CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at, id)
+    WHERE key_hash IS NOT NULL AND submitted_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index) WHERE batch_id IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
--- The condition is always true and keeps the planner from choosing this index for a claim when statistics are stale.
-CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, task, state_group, submitted_at, id) WHERE state_group IS NOT NULL;
 
--- Finished tasks. retained_since is null for an unresolved failure, and for a task that is deleted together with its batch.
+-- Succeeded and cancelled tasks. The columns have the same meaning as in ha_task.
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
@@ -84,11 +77,11 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             TEXT COLLATE "C" NOT NULL,
     signature        TEXT             NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,
-    submitted_at     BIGINT           NOT NULL,
+    submitted_at     TIMESTAMPTZ(3) NOT NULL,
     submitted_by     TEXT             NOT NULL,
     idempotency_key  TEXT,
-    due_at           BIGINT           NOT NULL,
-    expires_at       BIGINT,
+    due_at           TIMESTAMPTZ(3) NOT NULL,
+    expires_at       TIMESTAMPTZ(3),
     max_attempts     INTEGER          NOT NULL,
     attempts_before  INTEGER          NOT NULL,
     failures         INTEGER          NOT NULL DEFAULT 0,
@@ -96,8 +89,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     claim_no         BIGINT           NOT NULL DEFAULT 0,
     cancel_requested BOOLEAN          NOT NULL,
     last_node_id     TEXT,
-    ended_at         BIGINT           NOT NULL,
-    failed_at        BIGINT,
+    ended_at         TIMESTAMPTZ(3) NOT NULL,
+    failed_at        TIMESTAMPTZ(3),
     priority         INTEGER          NOT NULL DEFAULT 0,
     key_hash         TEXT COLLATE "C",
     task_key         TEXT,
@@ -113,28 +106,21 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     result           TEXT,
     failure          TEXT,
     schedule_id      TEXT COLLATE "C",
-    scheduled_for    BIGINT,
+    scheduled_for    TIMESTAMPTZ(3),
     batch_id         TEXT COLLATE "C",
     batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
     provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
     encryption_key   TEXT,
-    failed_task      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NOT NULL AND state NOT LIKE 'UNREADABLE:%' THEN task END) STORED,
-    retained_since   BIGINT GENERATED ALWAYS AS (CASE
-        WHEN failed_at IS NULL AND (LEFT(id, 6) <> 'batch-' OR CHAR_LENGTH(id) <> 41) THEN ended_at END) STORED,
-    open_place       BIGINT GENERATED ALWAYS AS (CASE WHEN failed_at IS NOT NULL THEN place END) STORED,
-    state_group      TEXT COLLATE "C" GENERATED ALWAYS AS (CASE
-        WHEN state IN ('SUCCEEDED', 'FAILED', 'CANCELLED') THEN state ELSE 'UNKNOWN' END) STORED
+    quarantined_from TEXT,
+    CHECK (state IN ('SUCCEEDED', 'CANCELLED', 'QUARANTINED'))
 );
--- The conditions keep the planner from choosing an index only because it starts with the cluster.
-CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, retained_since) WHERE retained_since IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_history_order ON ha_task_history (cluster, key_hash, task, open_place) WHERE open_place IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, COALESCE(state_group, ''), submitted_at, id)
-    WHERE key_hash IS NOT NULL AND submitted_at >= 0;
+CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, state, task, submitted_at, id)
+    WHERE submitted_at >= '-infinity';
+CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ended_at)
+    WHERE batch_id IS NULL;
+CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, state, submitted_at, id)
+    WHERE key_hash IS NOT NULL AND submitted_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index) WHERE batch_id IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_history_failed ON ha_task_history (cluster, failed_task, failed_at) WHERE failed_task IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, task, state_group, submitted_at, id)
-    WHERE state_group IS NOT NULL;
 
 -- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (

@@ -91,12 +91,12 @@ class AlertsIT extends ProcessTest {
         call(n1, "durable", 3);
         page.goTo("#/tasks");
         page.awaitText("#names [data-label=Waiting]", "3");
-        sql("UPDATE ha_task SET due_at = due_at - 600000");
+        sql("UPDATE ha_task SET due_at = due_at - INTERVAL '10' MINUTE");
         until(() -> {}, "HaDurableTasksWait");
         page.awaitText("#names-note", "the oldest due task has waited for 1");
 
         sql("UPDATE ha_task SET arguments = '[1, 2]'");
-        sql("UPDATE ha_task SET state = 'OF_TOMORROW' WHERE id = (SELECT MIN(id) FROM ha_task)");
+        sql("UPDATE ha_task SET attempts = 'corrupt' WHERE id = (SELECT MIN(id) FROM ha_task)");
         post(n1, "/actuator/ha/durable", "{\"action\": \"resume\", \"task\": \"trouble.durable\"}");
         until(() -> {}, "HaTasksFailed", "HaDurableTasksParked", "HaDurableRecordsUnreadable", "HaNeedsAttention");
         page.awaitText("#view", "PARKED", "1 record could not be read");

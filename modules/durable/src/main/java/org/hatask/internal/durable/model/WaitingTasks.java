@@ -29,7 +29,8 @@ public record WaitingTasks(String task, String signature, long count, long due) 
         return List.copyOf(parts.collect(Collectors.toMap(
                         part -> List.of(part.task, part.signature),
                         part -> part,
-                        (a, b) -> new WaitingTasks(a.task, a.signature, a.count + b.count, a.due + b.due)))
+                        (a, b) -> new WaitingTasks(
+                                a.task, a.signature, Math.min(TaskCounts.CAP, a.count + b.count), a.due + b.due)))
                 .values());
     }
 }

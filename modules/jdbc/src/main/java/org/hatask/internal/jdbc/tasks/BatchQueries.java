@@ -32,7 +32,9 @@ record BatchQueries(TaskStoreConnections connections, CorruptRowQuarantine quara
     /** How often a page is selected again because some of its batches were corrupt or have changed. */
     private static final int MAX_ATTEMPTS = 10;
 
-    private static final String READABLE = "state NOT LIKE '" + TaskRows.QUARANTINE_PREFIX + "%' AND {decryptable}";
+    static final String QUARANTINE_PREFIX = "UNREADABLE:";
+
+    private static final String READABLE = "state NOT LIKE '" + QUARANTINE_PREFIX + "%' AND {decryptable}";
 
     private static final String FIND = """
             SELECT id, version, state, owner, created_at, check_at, details, encryption_key FROM {batches}

@@ -34,10 +34,13 @@ final class ClaimPositions {
     private static final Duration MAX_LOOK_BACK_PAUSE = Duration.ofSeconds(1);
 
     /** The due time from which a claim reads a queue. */
-    record Start(String task, int level, long dueAt) {}
+    record Start(String task, boolean keyed, int priority, Instant dueAt) {}
+
+    /** One of the queues of a task name. */
+    private record Queue(boolean keyed, int priority) {}
 
     /** The state of one task name. Each name has its own budgets, because a node does not claim all names together. */
-    private record NameState(Map<Integer, Long> dueTimesByLevel, ScanBudget fullScans, ScanBudget longLookBacks) {}
+    private record NameState(Map<Queue, Long> dueTimes, ScanBudget fullScans, ScanBudget longLookBacks) {}
 
     private final Map<String, NameState> names = new HashMap<>();
     private final LongSupplier nanoTime;
@@ -85,41 +88,51 @@ final class ClaimPositions {
     private synchronized List<Start> starts(ClaimRequest request, Duration lookBack) {
         List<Start> starts = new ArrayList<>();
         for (String task : request.tasks().keySet()) {
-            levels(task).forEach((level, dueAt) -> starts.add(new Start(task, level, dueAt - lookBack.toMillis())));
+            dueTimes(task)
+                    .forEach((queue, dueAt) -> starts.add(new Start(
+                            task,
+                            queue.keyed(),
+                            queue.priority(),
+                            Instant.ofEpochMilli(dueAt).minus(lookBack))));
         }
         return starts;
     }
 
     private synchronized void move(ClaimRequest request, Instant now, List<TaskRecord> claimed) {
-        // A claim takes the oldest tasks of the highest levels, so no older task is left in the levels that the claim
+        // A claim takes the oldest tasks of the highest priorities, so no older task is left in the queues that the
+        // claim
         // has reached.
         boolean full = claimed.size() == request.atMost();
         long reached =
                 full ? claimed.stream().mapToLong(ClaimPositions::dueAt).min().orElseThrow() : now.toEpochMilli();
-        int lowest =
-                full ? claimed.stream().mapToInt(ClaimPositions::level).min().orElseThrow() : Integer.MIN_VALUE;
+        int lowest = full
+                ? claimed.stream()
+                        .mapToInt(task -> task.flow().priority())
+                        .min()
+                        .orElseThrow()
+                : Integer.MIN_VALUE;
         for (String task : request.tasks().keySet()) {
-            levels(task).replaceAll((level, dueAt) -> level >= lowest ? Math.max(dueAt, reached) : dueAt);
+            dueTimes(task).replaceAll((queue, dueAt) -> queue.priority() >= lowest ? Math.max(dueAt, reached) : dueAt);
         }
         // An older task moves its position back, because more such tasks may follow.
-        claimed.forEach(task -> levels(task.task()).merge(level(task), dueAt(task), Math::min));
+        claimed.forEach(task -> dueTimes(task.task()).merge(queue(task), dueAt(task), Math::min));
     }
 
-    private Map<Integer, Long> levels(String task) {
-        return state(task).dueTimesByLevel();
+    private Map<Queue, Long> dueTimes(String task) {
+        return state(task).dueTimes();
     }
 
     private NameState state(String task) {
         return names.computeIfAbsent(
                 task,
                 any -> new NameState(
-                        new HashMap<>(Map.of(0, 0L)),
+                        new HashMap<>(Map.of(new Queue(false, 0), 0L)),
                         new ScanBudget(nanoTime),
                         new ScanBudget(nanoTime, MAX_LOOK_BACK_PAUSE)));
     }
 
-    private static int level(TaskRecord task) {
-        return DueQueues.level(TaskQueue.of(task));
+    private static Queue queue(TaskRecord task) {
+        return new Queue(TaskQueue.of(task).keyed(), task.flow().priority());
     }
 
     private static long dueAt(TaskRecord task) {

@@ -38,7 +38,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     private static final List<Column> INSERT_ONLY_COLUMNS = List.of(
             text("id", TaskRecord::id),
             text("task", TaskRecord::task),
-            number("submitted_at", task -> millis(task.submittedAt())),
+            time("submitted_at", TaskRecord::submittedAt),
             text("submitted_by", TaskRecord::submittedBy),
             text("idempotency_key", TaskRecord::key),
             text("failure_of", TaskRecord::failureOf),
@@ -49,11 +49,9 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text(
                     "schedule_id",
                     task -> task.schedule() == null ? null : task.schedule().scheduleId()),
-            number(
+            time(
                     "scheduled_for",
-                    task -> task.schedule() == null
-                            ? null
-                            : millis(task.schedule().scheduledFor())),
+                    task -> task.schedule() == null ? null : task.schedule().scheduledFor()),
             text("batch_id", task -> task.batch() == null ? null : task.batch().batchId()),
             number(
                     "batch_index",
@@ -71,9 +69,9 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
             number("claim_no", TaskRecord::claimNo),
-            number("due_at", task -> millis(task.dueAt())),
+            time("due_at", TaskRecord::dueAt),
             number("priority", task -> (long) task.flow().priority()),
-            number("expires_at", task -> millis(task.expiresAt())),
+            time("expires_at", TaskRecord::expiresAt),
             text("on_failure", TaskRecord::onFailure),
             number("max_attempts", task -> (long) task.maxAttempts()),
             number("attempts_before", task -> (long) task.attemptsBefore()),
@@ -81,8 +79,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             number("node_deaths", task -> (long) task.nodeDeaths()),
             new Column("cancel_requested", ColumnType.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),
-            number("ended_at", task -> millis(task.endedAt())),
-            number("failed_at", task -> millis(task.failedAt())),
+            time("ended_at", TaskRecord::endedAt),
+            time("failed_at", TaskRecord::failedAt),
             text(
                     "attempts",
                     task -> task.endedAttempts().isEmpty()
@@ -173,8 +171,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         return running.isEmpty() ? null : TaskJson.writeAttempts(running);
     }
 
-    private static @Nullable Long millis(@Nullable Instant time) {
-        return time == null ? null : time.toEpochMilli();
+    private static Column time(String name, Function<TaskRecord, @Nullable Object> value) {
+        return new Column(name, ColumnType.TIME, value);
     }
 
     /** Returns a comma-separated list with one SQL expression for each column. */

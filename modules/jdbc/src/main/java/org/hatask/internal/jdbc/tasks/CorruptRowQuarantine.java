@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps task rows that cannot be read from blocking other tasks. To <em>quarantine</em> a row is to put {@link
- * TaskRows#QUARANTINE_PREFIX} before its state, so that the store ignores the row until an operator has fixed it. Only
+ * Keeps task rows that cannot be read from blocking other tasks. To <em>quarantine</em> a row is to give it
+ * the state {@link TaskRows#QUARANTINED}, so that the store ignores the row until an operator has fixed it. Only
  * the node whose update succeeds logs a row, so each row is logged once in the cluster. Thread-safe.
  */
 record CorruptRowQuarantine(TaskStoreConnections connections) {
@@ -28,18 +28,13 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
     private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
     private static final String QUARANTINE_ROW =
-            "UPDATE {table} SET state = :quarantined WHERE id = :id AND version = :version AND state = :state";
-
-    private static final String QUARANTINE_STATE = """
-            UPDATE {table} SET state = :quarantined
-            WHERE cluster = {cluster} AND task = :task AND state_group = 'UNKNOWN' AND state = :state
-            """;
+            "UPDATE {table} SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND version = :version AND state = :state";
 
     /** The check time of 0 puts the row where {@link BatchQueries#countUnreadable} finds it. */
     private static final String QUARANTINE_BATCH = """
             UPDATE {batches} SET state = CONCAT('%1$s', LEFT(state, 50)), check_at = 0
             WHERE id = :id AND version = :version AND state NOT LIKE '%1$s%%'
-            """.formatted(TaskRows.QUARANTINE_PREFIX);
+            """.formatted(BatchQueries.QUARANTINE_PREFIX);
 
     private static final String ALSO_IN_HISTORY =
             "SELECT t.id, t.version, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
@@ -83,30 +78,23 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
         if (rows.isEmpty()) {
             throw failure;
         }
-        rows.stream()
-                .filter(row -> !row.state().startsWith(TaskRows.QUARANTINE_PREFIX))
-                .forEach(this::quarantine);
+        rows.stream().filter(row -> !row.state().equals(TaskRows.QUARANTINED)).forEach(this::quarantine);
         return rows.stream().map(CorruptRow::id).collect(Collectors.toSet());
     }
 
     private void quarantine(CorruptRow row) {
-        String quarantined = TaskRows.QUARANTINE_PREFIX + row.state();
-        Map<String, ?> parameters =
-                Map.of("quarantined", quarantined, "id", row.id(), "version", row.version(), "state", row.state());
+        Map<String, ?> parameters = Map.of("id", row.id(), "version", row.version(), "state", row.state());
         try {
             // The history may have an intact row with the same id, which must stay unchanged.
             if (connections.runInTransaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
                     || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
                 log.error(
-                        "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined with "
-                                + "the state '{}'. The task is ignored. Fix the row and remove the prefix "
-                                + TaskRows.QUARANTINE_PREFIX + " from its state, or "
-                                + "delete the row",
+                        "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined, so "
+                                + "the task is ignored. Fix the row and set its state to the value of quarantined_from, or delete the row",
                         clean(row.task()),
                         clean(row.id()),
                         connections.settings().table(),
-                        clean(row.reason()),
-                        clean(quarantined));
+                        clean(row.reason()));
             }
         } catch (TaskStoreException e) {
             log.warn(
@@ -116,37 +104,6 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                     clean(row.task()),
                     clean(row.id()),
                     connections.settings().table(),
-                    clean(e.getMessage()));
-        }
-    }
-
-    /** Quarantines the rows of a task name that have an unknown state. Only the query for counts finds such rows. */
-    void quarantineUnknownState(String task, String state) {
-        if (state.startsWith(TaskRows.QUARANTINE_PREFIX)) {
-            return;
-        }
-        Map<String, ?> parameters =
-                Map.of("quarantined", TaskRows.QUARANTINE_PREFIX + state, "task", task, "state", state);
-        try {
-            int rows = connections.runInTransaction(session -> update(session, QUARANTINE_STATE, "{tasks}", parameters)
-                    + update(session, QUARANTINE_STATE, "{history}", parameters));
-            if (rows > 0) {
-                log.error(
-                        "{} records in the table {} are in the state '{}', which is unknown. They were quarantined "
-                                + "with the state prefix '{}', and their tasks do not run. Set the column state to a value of "
-                                + "TaskState, such as PENDING, or delete the records",
-                        rows,
-                        connections.settings().table(),
-                        clean(state),
-                        TaskRows.QUARANTINE_PREFIX);
-            }
-        } catch (TaskStoreException e) {
-            log.warn(
-                    "Rows in the table {} or its history have the invalid state '{}', so their tasks do not run. Marking "
-                            + "the rows as unreadable failed and is tried again later. Set the column state to a value "
-                            + "of TaskState, such as PENDING, or delete the rows. Cause: {}",
-                    connections.settings().table(),
-                    clean(state),
                     clean(e.getMessage()));
         }
     }
@@ -161,7 +118,7 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                     clean(id),
                     connections.settings().table(),
                     clean(reason),
-                    TaskRows.QUARANTINE_PREFIX);
+                    BatchQueries.QUARANTINE_PREFIX);
         }
     }
 

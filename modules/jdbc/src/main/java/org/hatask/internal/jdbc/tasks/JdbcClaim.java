@@ -20,6 +20,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 
 /**
  * Implements {@link JdbcTaskStore#claim}: reserves due tasks for one worker (the registration of a node in the store),
@@ -28,9 +29,8 @@ import org.hatask.internal.jdbc.SqlSession;
  * thread.
  *
  * <p>A <em>signature</em> identifies the parameter and return types of a task's method. A {@linkplain TaskQueue queue}
- * is one range of the index {@code ready}. The generated column {@code ready_at} is the due time of a waiting task, and
- * null for other tasks. A claim reads a limited number of index entries for each of the {@link DueQueues}. Tasks of
- * other names or signatures, tasks that are not due and finished tasks cost nothing.
+ * is one range of the index {@code ready}. A claim reads a limited number of index entries for each of the {@link DueQueues}. Tasks of
+ * other names, tasks that are not due and finished tasks cost nothing. Tasks of other signatures are read and skipped.
  *
  * <p>The due part of a queue is split into two <em>ranges</em>. The range of the overdue tasks has the highest
  * <em>rank</em>, and the rank of the other range is the priority. A claim reads all windows of a rank before the next
@@ -69,12 +69,12 @@ final class JdbcClaim {
     private static final int RANGES_PER_STATEMENT = 128;
 
     /** Reads the tasks of the range {@code w}, oldest first. */
-    private static final String RANGE_IN_POSTGRESQL = """
-            SELECT ctid AS row_id, ready_at FROM {tasks}
-            WHERE cluster = {cluster} AND task = w.task AND signature_hash = hashtext(w.signature)
-              AND ready_level = w.ready_level AND ready_at BETWEEN w.first_at AND w.last_at
-            ORDER BY ready_at
-            """;
+    private static final String RANGE_IN_POSTGRESQL =
+            """
+            SELECT ctid AS row_id, due_at FROM {tasks}
+            WHERE %s AND due_at BETWEEN w.first_at AND w.last_at AND {filter signature = w.signature}
+            ORDER BY due_at
+            """.formatted(DueQueues.inQueue("w.task", "w.keyed", "w.priority"));
 
     /**
      * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. {@code
@@ -83,11 +83,13 @@ final class JdbcClaim {
      */
     private static final String CLAIM_FROM_HEADS = """
             , ranges AS (
-                SELECT task, signature, (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, ready_level, r.*
-                FROM heads, LATERAL (VALUES
-                    ({overdueRank}, ready_at, LEAST((SELECT CAST(:overdueBefore AS int8)) - 1, {nowMillis})),
-                    (ready_level >> 1, GREATEST((SELECT CAST(:overdueBefore AS int8)), ready_at), {nowMillis})) r (rank, first_at, last_at)
-                WHERE ready_at IS NOT NULL AND first_at <= last_at
+                SELECT task, (SELECT CAST(:signatures AS text[]))[number] AS signature,
+                       (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, keyed, priority, r.*
+                FROM heads, array_position(CAST(:tasks AS text[]), task) number, LATERAL (VALUES
+                    ({overdueRank}, due_at, LEAST((SELECT CAST(:overdueBefore AS timestamptz)) - INTERVAL '1 millisecond', {now})),
+                    (priority, GREATEST((SELECT CAST(:overdueBefore AS timestamptz)), due_at), {now})) r (rank, first_at, last_at)
+                WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused)
+                  AND due_at IS NOT NULL AND first_at <= last_at
                   AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
@@ -104,9 +106,9 @@ final class JdbcClaim {
                         WHERE w.rank = g.rank),
                     -- The ranges that may have more tasks than their first window.
                     filled AS (
-                        SELECT task, signature, left_millis, ready_level, rank, first_at, last_at FROM oldest
-                        GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING COUNT(*) = (SELECT n FROM asked))
-                    (SELECT * FROM oldest ORDER BY ready_at)
+                        SELECT task, signature, left_millis, keyed, priority, rank, first_at, last_at FROM oldest
+                        GROUP BY 1, 2, 3, 4, 5, 6, 7, 8 HAVING COUNT(*) = (SELECT n FROM asked))
+                    (SELECT * FROM oldest ORDER BY due_at)
                     UNION ALL (SELECT * FROM filled w, LATERAL (
                         SELECT * FROM ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
                     UNION ALL (SELECT * FROM filled w, LATERAL (
@@ -125,22 +127,20 @@ final class JdbcClaim {
     /** Takes the heads from the {@link ClaimPositions} instead of searching for them. */
     private static final String RESUME_IN_POSTGRESQL = """
             WITH heads AS (
-                SELECT * FROM unnest((SELECT CAST(:tasks AS text[])), (SELECT CAST(:signatures AS text[])))
-                              WITH ORDINALITY w (task, signature, number)
-                JOIN unnest((SELECT CAST(:startTasks AS text[])), (SELECT CAST(:startLevels AS int4[])),
-                            (SELECT CAST(:startTimes AS int8[]))) s (task, ready_level, ready_at) USING (task)
-                WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused))
+                SELECT * FROM unnest((SELECT CAST(:startTasks AS text[])), (SELECT CAST(:startKeyed AS bool[])),
+                                     (SELECT CAST(:startPriorities AS int4[])), (SELECT CAST(:startTimes AS timestamptz[])))
+                              s (task, keyed, priority, due_at))
             """ + CLAIM_FROM_HEADS;
 
     /** Reads a window of the range number {@code #}, without locks. */
     private static final String WINDOW = """
-            (SELECT # AS range_number, id, version, ready_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
+            (SELECT # AS range_number, id, version, due_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
              FROM {tasks} t {byDueTime}
-             WHERE cluster = {cluster} AND task = :task# AND signature_hash = {hash} AND ready_level = :level#
-               AND ready_at BETWEEN :first# AND :last# AND ready_at <= {nowMillis}
-             ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at {direction} LIMIT :size)
+             WHERE {inQueue} AND due_at BETWEEN :first# AND :last# AND due_at <= {now} AND signature = :signature#
+             {order} {direction} LIMIT :size)
             """.replace("{claimable}", claimable(":signature#", ":leftToOthers#"))
-            .replace("{hash}", TaskTables.hash(":signature#"));
+            .replace("{inQueue}", DueQueues.inQueue(":task#", ":keyed#", ":priority#"))
+            .replace("{order}", DueQueues.BY_DUE_TIME);
 
     private static final String OLDEST_FIRST =
             WINDOW.replace("{byDueTime}", "{index ready}").replace("{direction}", "");
@@ -159,14 +159,14 @@ final class JdbcClaim {
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 
-    private record QueueRange(TaskQueue queue, int rank, long firstAt, long lastAt) {}
+    private record QueueRange(TaskQueue queue, int rank, Instant firstAt, Instant lastAt) {}
 
-    private record ClaimCandidate(QueueRange range, String id, long version, long readyAt, boolean claimable) {}
+    private record ClaimCandidate(QueueRange range, String id, long version, Instant dueAt, boolean claimable) {}
 
     private final TaskStoreConnections connections;
     private final ClaimRequest request;
     private final Instant now;
-    private final long overdueBefore;
+    private final Instant overdueBefore;
     private final List<ClaimPositions.Start> starts;
 
     /** Prepares a claim. {@code now} is the current time of the store. Only PostgreSQL uses the {@code starts}, if there are any. */
@@ -175,8 +175,7 @@ final class JdbcClaim {
         this.connections = connections;
         this.request = request;
         this.now = now;
-        overdueBefore = Objects.requireNonNullElse(request.overdueBefore(), Instant.EPOCH)
-                .toEpochMilli();
+        overdueBefore = Objects.requireNonNullElse(request.overdueBefore(), Instant.EPOCH);
     }
 
     /**
@@ -185,8 +184,8 @@ final class JdbcClaim {
      */
     static String claimable(String signature, String leftToOthersMillis) {
         return """
-                ready_at <= {nowMillis} AND {notOutdated} AND {decryptable} AND signature = %s
-                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowMillis} - %s)
+                {waiting} AND due_at <= {now} AND NOT {outdated} AND {decryptable} AND signature = %s
+                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowPlus 0 - %s})
                 AND (predecessor IS NULL
                      OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
                 """.formatted(signature, leftToOthersMillis);
@@ -209,7 +208,11 @@ final class JdbcClaim {
             estimate *= 10;
         }
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
-        Map<String, Object> parameters = new HashMap<>(DueQueues.arrays(request));
+        Map<String, Object> parameters = new HashMap<>();
+        parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
+        parameters.put(
+                "signatures",
+                tasks.stream().map(ClaimRequest.Claimable::signature).toArray(String[]::new));
         parameters.putAll(Map.of(
                 "leftToOthers",
                 tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new),
@@ -235,9 +238,12 @@ final class JdbcClaim {
         parameters.put(
                 "startTasks", starts.stream().map(ClaimPositions.Start::task).toArray(String[]::new));
         parameters.put(
-                "startLevels", starts.stream().map(ClaimPositions.Start::level).toArray(Integer[]::new));
+                "startKeyed", starts.stream().map(ClaimPositions.Start::keyed).toArray(Boolean[]::new));
         parameters.put(
-                "startTimes", starts.stream().map(ClaimPositions.Start::dueAt).toArray(Long[]::new));
+                "startPriorities",
+                starts.stream().map(ClaimPositions.Start::priority).toArray(Integer[]::new));
+        parameters.put(
+                "startTimes", starts.stream().map(ClaimPositions.Start::dueAt).toArray(Instant[]::new));
         String sql = starts.isEmpty() ? CLAIM_IN_POSTGRESQL : RESUME_IN_POSTGRESQL;
         return new TaskRows(session, connections.encryptedColumns())
                 .select(sql.replace("{estimate}", Long.toString(estimate)), parameters);
@@ -259,15 +265,15 @@ final class JdbcClaim {
     /** Returns the ranges of each rank, the highest rank first. */
     private Collection<List<QueueRange>> rangesByRank(Map<TaskQueue, Instant> heads) {
         List<QueueRange> ranges = new ArrayList<>();
-        heads.forEach((queue, head) -> {
-            long firstAt = head.toEpochMilli();
-            if (firstAt < overdueBefore) {
-                ranges.add(new QueueRange(queue, OVERDUE_RANK, firstAt, overdueBefore - 1));
+        heads.forEach((queue, firstAt) -> {
+            if (firstAt.isBefore(overdueBefore)) {
+                ranges.add(new QueueRange(queue, OVERDUE_RANK, firstAt, overdueBefore.minusMillis(1)));
             }
-            ranges.add(new QueueRange(queue, queue.priority(), Math.max(firstAt, overdueBefore), Long.MAX_VALUE));
+            ranges.add(new QueueRange(
+                    queue, queue.priority(), firstAt.isBefore(overdueBefore) ? overdueBefore : firstAt, SqlTimes.MAX));
         });
         return ranges.stream()
-                .sorted(Comparator.comparingLong(QueueRange::firstAt))
+                .sorted(Comparator.comparing(QueueRange::firstAt))
                 .collect(Collectors.groupingBy(QueueRange::rank, TreeMap::new, Collectors.toList()))
                 .descendingMap()
                 .values();
@@ -283,7 +289,7 @@ final class JdbcClaim {
             List<ClaimCandidate> found = candidates(session, remaining, window);
             List<ClaimCandidate> untried = found.stream()
                     .filter(task -> task.claimable() && tried.add(task.id()))
-                    .sorted(Comparator.comparingLong(ClaimCandidate::readyAt))
+                    .sorted(Comparator.comparing(ClaimCandidate::dueAt))
                     .toList();
             lock(untried, locked);
             Map<QueueRange, Long> sizes =
@@ -305,7 +311,8 @@ final class JdbcClaim {
             TaskQueue queue = from.get(i).queue();
             parameters.put("task" + i, queue.task());
             parameters.put("signature" + i, queue.signature());
-            parameters.put("level" + i, DueQueues.level(queue));
+            parameters.put("keyed" + i, queue.keyed());
+            parameters.put("priority" + i, queue.priority());
             parameters.put("first" + i, from.get(i).firstAt());
             parameters.put("last" + i, from.get(i).lastAt());
             parameters.put(
@@ -321,7 +328,7 @@ final class JdbcClaim {
                         from.get(row.getInt("range_number")),
                         row.getString("id"),
                         row.getLong("version"),
-                        row.getLong("ready_at"),
+                        SqlTimes.require(row, "due_at"),
                         row.getInt("claimable") == 1));
     }
 

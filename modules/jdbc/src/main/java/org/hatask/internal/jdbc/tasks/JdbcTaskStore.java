@@ -57,9 +57,8 @@ import org.springframework.beans.factory.InitializingBean;
  * application and of operators, for the worker that executes tasks, and for renewing the worker's lease. {@link
  * #reserved} returns a second instance that uses the worker's pool.
  *
- * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. The table of
- * unfinished tasks stays small, because {@link #runMaintenance} moves finished tasks to a history table. All times are
- * from the database's clock, in milliseconds since 1970, and do not depend on a time zone.
+ * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. All times are
+ * from the database's clock.
  */
 public final class JdbcTaskStore implements TaskStore, ReservedConnections, CleanupBlocker.Check, InitializingBean {
 
@@ -83,10 +82,9 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
     private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
 
     private static final String HELD_BY = """
-            SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index held}
-            -- For an equality, PostgreSQL reads the whole table if it estimates that the value is common.
-            WHERE cluster = {cluster} AND worker >= :worker AND worker <= :worker AND {filter state = 'RUNNING'}
-            ORDER BY {h2 cluster,} worker {limit 2147483647}
+            SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index state}
+            WHERE cluster = {cluster} AND {running} AND {filter worker = :worker}
+            ORDER BY {h2 cluster, state,} task {limit 2147483647}
             """;
 
     private static final String PAYLOAD_BYTES = Stream.of("arguments", "checkpoint", "failure")
@@ -94,17 +92,17 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
             .collect(Collectors.joining(" + "));
 
     private static final String SELECT_ABANDONED = """
-            {first :atMost SELECT id, %s FROM {tasks} {index held}
-             WHERE cluster = {cluster} AND worker >= ''
-               AND {filter state = 'RUNNING' AND {decryptable}
+            {first :atMost SELECT id, %s FROM {tasks} {index state}
+             WHERE cluster = {cluster} AND {running}
+               AND {filter {decryptable}
                            AND worker NOT IN (SELECT w.worker FROM {workers} w WHERE w.cluster = {cluster})}
-             ORDER BY {h2 cluster,} worker}
+             ORDER BY {h2 cluster, state,} task}
             """.formatted(PAYLOAD_BYTES);
 
     private static final String SELECT_EXPIRED = """
             {first :atMost SELECT id, %s FROM {tasks} {index expires}
-             WHERE cluster = {cluster} AND outdated_at BETWEEN {earliest} AND {nowMillis} AND {filter {decryptable}}
-             ORDER BY {h2 cluster,} outdated_at}
+             WHERE cluster = {cluster} AND {waiting} AND expires_at BETWEEN {earliest} AND {now} AND {filter {outdated} AND {decryptable}}
+             ORDER BY {h2 cluster, waiting,} expires_at}
             """.formatted(PAYLOAD_BYTES);
 
     private final PayloadLimit limit;
@@ -166,8 +164,8 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
         // and all connections for requests may be waiting for a lock of that transaction.
         clock = forWorker ? new DatabaseClock(this::databaseMillis, System::nanoTime) : reserved.clock;
         quarantine = new CorruptRowQuarantine(connections);
-        history = new TaskHistory(connections, quarantine);
-        updates = new TaskUpdates(connections, history, quarantine);
+        history = new TaskHistory(connections);
+        updates = new TaskUpdates(connections, quarantine);
         schedules = new ScheduleTable(connections, transaction, updates);
         keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), schedules, System::nanoTime) : reserved.keyScan;
         vacuum = forWorker ? new VacuumWatch(pools.requests()) : reserved.vacuum;
@@ -454,8 +452,7 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     @Override
     public boolean runMaintenance() {
-        boolean hasMore = history.moveFinished();
-        return laneMaintenance.run() || hasMore;
+        return laneMaintenance.run();
     }
 
     @Override

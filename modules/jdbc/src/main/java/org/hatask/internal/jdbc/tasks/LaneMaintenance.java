@@ -40,7 +40,9 @@ final class LaneMaintenance {
 
     private static final List<String> SAMPLES = List.of(
             NEXT_LANES.replace("#", "{lanes} {primaryKey} WHERE"),
-            NEXT_LANES.replace("#", "{tasks} {index in_lane} WHERE {postgresql ready_at IS NOT NULL AND}"));
+            NEXT_LANES
+                    .replace("#", "{tasks} {index in_lane} WHERE {inLane} AND")
+                    .replace("{h2 cluster,", "{h2 cluster, waiting,"));
 
     private final TaskStoreConnections connections;
     private final ControlLocks locks;

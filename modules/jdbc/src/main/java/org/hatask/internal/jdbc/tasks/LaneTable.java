@@ -154,7 +154,7 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
                         Map.of(),
                         changed.stream().filter(withoutTask),
                         LaneTable::parameters,
-                        row -> Instant.ofEpochMilli(row.getLong("due_at")))
+                        row -> SqlTimes.require(row, "due_at"))
                 .forEach((id, first) -> first.forEach(dueAt -> dueTimes.put(id, dueAt)));
         save(List.of(), changed.stream().filter(withoutTask).toList());
         wake(changed, dueTimes);

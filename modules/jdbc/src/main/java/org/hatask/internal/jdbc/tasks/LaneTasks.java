@@ -17,6 +17,7 @@ import org.hatask.internal.durable.LimitUsage;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class LaneTasks {
 
     private static final String HELD = """
-            SELECT key_hash, task, priority FROM {tasks} {index held}
-            WHERE cluster = {cluster} AND worker >= '' AND {filter state = 'RUNNING' AND task IN (:tasks)}
-            ORDER BY {h2 cluster,} worker {limit 2147483647}
+            SELECT key_hash, task, priority FROM {tasks} {index state}
+            WHERE cluster = {cluster} AND {running} AND {filter task IN (:tasks)}
+            ORDER BY {h2 cluster, state,} task {limit 2147483647}
             """;
 
     private static final String COLUMNS =
@@ -38,27 +39,22 @@ final class LaneTasks {
 
     /** Selects the waiting tasks of a lane with a key, by due time and position. */
     static final String IN_LANE = """
-            {index in_lane} WHERE %s AND key_hash = :key# AND ready_at >= {earliest}
-            ORDER BY {h2 cluster, %s,} ready_at, place
+            {index in_lane} WHERE %s AND {inLane} AND key_hash = :key#
+            ORDER BY {h2 cluster, waiting, %s,} due_at, place
             """.formatted(LaneTable.IN_QUEUE, LaneTable.ID);
 
     private static final String FIRST_OF_KEY = "({first :size SELECT # AS slot, %s %s})".formatted(COLUMNS, IN_LANE);
 
-    private static final String FIRST_WITHOUT_KEY = """
+    private static final String FIRST_WITHOUT_KEY =
+            """
             ({first :size SELECT # AS slot, %s {index ready}
-              WHERE cluster = {cluster} AND task = :task# AND signature_hash = %s
-                AND ready_level = 2 * :priority# AND ready_at >= {earliest}
-              ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at})
-            """.formatted(COLUMNS, TaskTables.hash(":signature#"));
+              WHERE %s AND {filter signature = :signature#} %s})
+            """.formatted(COLUMNS, DueQueues.inQueue(":task#", "FALSE", ":priority#"), DueQueues.BY_DUE_TIME);
 
     private static final String HEAD = """
             ({first 1 SELECT # AS slot, %s {index order}
-              WHERE cluster = {cluster} AND key_hash = :key# AND task = :task# AND open_place >= 0
-              ORDER BY {h2 cluster, key_hash, task,} open_place})
-            UNION ALL
-            ({first 1 SELECT # AS slot, id, key_hash, task, priority, due_at, place, predecessor, state, 0 FROM {history} {index history_order}
-              WHERE cluster = {cluster} AND key_hash = :key# AND task = :task# AND open_place >= 0
-              ORDER BY {h2 cluster, key_hash, task,} open_place})
+              WHERE cluster = {cluster} AND {notDismissed} AND key_hash = :key# AND task = :task# AND place >= 0
+              ORDER BY {h2 cluster, dismissed, key_hash, task,} place})
             """.formatted(COLUMNS);
 
     private static final String LOCK = """
@@ -90,7 +86,7 @@ final class LaneTasks {
                     row.getString("id"),
                     LaneTable.id(row),
                     row.getString("state"),
-                    Instant.ofEpochMilli(row.getLong("due_at")),
+                    SqlTimes.require(row, "due_at"),
                     row.getLong("place"),
                     row.getString("predecessor"),
                     row.getInt("claimable") == 1);

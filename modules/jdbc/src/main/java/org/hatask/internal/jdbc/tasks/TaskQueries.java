@@ -1,17 +1,19 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.FailedRun;
@@ -20,8 +22,8 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskQuery.Position;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.text.OneLine;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -31,7 +33,7 @@ import org.slf4j.event.Level;
  * through an index, and then reads a limited number of index entries for each name. The cost therefore depends on the
  * number of names and not on the number of tasks.
  *
- * <p>A <em>queue</em> consists of the waiting tasks of one name, method signature and {@linkplain DueQueues level}. The statements are templates with
+ * <p>The statements are templates with
  * the placeholders of {@link TaskTables}.
  */
 record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
@@ -49,93 +51,59 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     static final String SELECT_PAUSED_NAMES = "SELECT name AS task FROM {control} WHERE cluster = {cluster} AND paused";
 
-    /** Expects the parameters from {@link #after}. */
+    private static final List<TaskState> ALL_STATES = List.of(TaskState.values());
+
+    /** A query for {@link #inEach}. Expects the parameters from {@link #after}. */
     private static final String NEXT_NAME = """
-            SELECT task FROM (
-                ({first 1 SELECT task FROM {tasks} {index state}
-                 WHERE cluster = {cluster} AND task >= :from AND task > :previous AND state_group IS NOT NULL
-                 ORDER BY {h2 cluster,} task})
+            {first 1 SELECT task FROM {table} {index {of}state}
+             WHERE cluster = {cluster} AND {byState} AND state = {state} AND task >= :from AND task > :previous
+             ORDER BY {h2 cluster, state,} task}
+            """;
+
+    private static final String NEWEST = """
+            {first :atMost SELECT %s FROM {table} {index {of}state}
+             WHERE cluster = {cluster} AND {byState} AND state = {state} AND task = :task %s
+             ORDER BY {h2 cluster, state, task,} submitted_at DESC, id DESC}
+            """;
+
+    /** One statement reads all states of a name, so a task that changes its state is not missed. */
+    private static final String COUNTS =
+            inEach(ALL_STATES, "SELECT {state} AS state, COUNT(*) FROM (" + NEWEST.formatted("id", "") + ") c");
+
+    private static final String COUNT_QUARANTINED = """
+            SELECT COUNT(*) FROM (
+                ({first :atMost SELECT id FROM {tasks} {index state} %1$s})
                 UNION ALL
-                ({first 1 SELECT task FROM {history} {index history_state}
-                 WHERE cluster = {cluster} AND task >= :from AND task > :previous AND state_group IS NOT NULL
-                 ORDER BY {h2 cluster,} task})
-            ) n ORDER BY task LIMIT 1
-            """;
+                ({first :atMost SELECT id FROM {history} {index history_state} %1$s})) q
+            """.formatted(
+                    "WHERE cluster = {cluster} AND {byState} AND state = 'QUARANTINED' ORDER BY {h2 cluster, state,} task");
 
-    /**
-     * Expects the parameters from {@link #after}. Only PostgreSQL's index is limited to waiting tasks. In other
-     * databases, the row that is found may have no level.
-     */
-    private static final String FIRST_QUEUE_OF_NEXT_NAME = """
-            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
-             WHERE cluster = {cluster} AND task >= :from AND task > :previous {postgresql AND ready_at IS NOT NULL}
-             ORDER BY {h2 cluster,} task, signature_hash, ready_level}
-            """;
+    private static final String QUARANTINED_WITH_KEY = "SELECT id FROM (%s) q WHERE key_hash IS NOT NULL ORDER BY id"
+            .formatted(inState(TaskRows.QUARANTINED, false, NEWEST.formatted("id, key_hash", "")));
 
-    private static final String NEXT_QUEUE_OF_NAME = """
-            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
-             WHERE cluster = {cluster} AND task = :task AND signature_hash >= :hash {postgresql AND ready_at IS NOT NULL}
-             ORDER BY {h2 cluster, task,} signature_hash, ready_level}
-            """;
+    private static final String START_OF_QUEUE = "({first :atMost SELECT %s FROM {tasks} {index ready} WHERE "
+            + DueQueues.inQueue(":task", ":keyed", ":priority") + " %s " + DueQueues.BY_DUE_TIME + "}) q";
 
-    private static final String NEXT_QUEUE_OF_SIGNATURE = """
-            {first 1 SELECT task, signature, signature_hash, ready_level FROM {tasks} {index ready}
-             WHERE cluster = {cluster} AND task = :task AND signature_hash = :hash AND ready_level >= :level
-               {postgresql AND ready_at IS NOT NULL}
-             ORDER BY {h2 cluster, task, signature_hash,} ready_level}
-            """;
-
-    private static final String HEAD_OF_QUEUE = """
-            FROM (
-                {first :atMost SELECT {selected} FROM {tasks} {index ready}
-                 WHERE cluster = {cluster} AND task = :task AND signature_hash = %s AND ready_level = :level
-                   AND ready_at >= {earliest} {due}
-                 ORDER BY {h2 cluster, task, signature_hash, ready_level,} ready_at}) q
-            """.formatted(TaskTables.hash(":signature"));
-
-    private static final String DUE = "AND ready_at <= {nowMillis}";
+    private static final String DUE = "AND due_at <= {now}";
 
     /** Selects the numbers of waiting tasks and of due tasks in a queue. */
-    private static final String QUEUE_LENGTH = "SELECT COUNT(*), COUNT(CASE WHEN ready_at <= {nowMillis} THEN 1 END) "
-            + HEAD_OF_QUEUE.replace("{selected}", "ready_at");
+    private static final String QUEUE_LENGTH =
+            "SELECT signature, COUNT(*), COUNT(CASE WHEN due_at <= {now} THEN 1 END) FROM "
+                    + START_OF_QUEUE.formatted("signature, due_at", "{due}") + " GROUP BY signature";
 
-    /** Selects for how many milliseconds the first task of a queue has been due. */
-    private static final String OLDEST_DUE = "SELECT {nowMillis} - MIN(GREATEST(ready_at, 0)) "
-            + HEAD_OF_QUEUE.replace("{selected}", "ready_at, outdated_at").replace("{due}", DUE)
-            + "WHERE {notOutdated} HAVING COUNT(*) > 0";
+    private static final String OLDEST_DUE = "SELECT MIN(due_at) AS oldest, {now} AS clock FROM "
+            + START_OF_QUEUE.formatted("due_at, {outdated} AS outdated", DUE)
+            + " WHERE NOT outdated HAVING COUNT(*) > 0";
 
     private static final String KEY_OWNER =
             "SELECT id FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
 
     /** Expects the parameters from {@link #after}. */
     private static final String FAILED_RUNS = """
-            SELECT failed_task, id, failed_at FROM (
-                ({first :atMost SELECT failed_task, id, failed_at FROM {tasks} {index failed}
-                 WHERE cluster = {cluster} AND failed_task >= :from AND failed_task > :previous
-                 ORDER BY {h2 cluster,} failed_task, failed_at})
-                UNION ALL
-                ({first :atMost SELECT failed_task, id, failed_at FROM {history} {index history_failed}
-                 WHERE cluster = {cluster} AND failed_task >= :from AND failed_task > :previous
-                 ORDER BY {h2 cluster,} failed_task, failed_at})
-            ) r ORDER BY failed_task, failed_at LIMIT :atMost
+            {first :atMost SELECT task, id, failed_at FROM {tasks} {index failed}
+             WHERE cluster = {cluster} AND {unresolved} AND task >= :from AND task > :previous
+             ORDER BY {h2 cluster, unresolved,} task, failed_at}
             """;
-
-    /**
-     * Selects the states and their counts. One statement reads all ranges of a name, so a task that changes its state
-     * is not missed.
-     */
-    private static final String COUNTS = StateRange.unionAll(
-            StateRange.COUNTED_RANGES,
-            range -> "SELECT state, COUNT(*) FROM (" + range.newest(range.countedState() + " AS state", "")
-                    + ") c GROUP BY state");
-
-    /** Omits the corrupt rows of tasks that have no key, or need neither a run nor an operator's decision. */
-    private static final String QUARANTINED = "SELECT id FROM ("
-            + StateRange.unionAll(
-                    StateRange.UNKNOWN_RANGES, range -> range.newest("id, state, failed_at, key_hash", ""))
-            + ") q WHERE key_hash IS NOT NULL"
-            + " AND (failed_at IS NOT NULL OR state NOT IN ('UNREADABLE:SUCCEEDED', 'UNREADABLE:FAILED', 'UNREADABLE:CANCELLED'))"
-            + " ORDER BY id";
 
     static final String BEFORE_POSITION = """
             AND submitted_at <= :time
@@ -143,8 +111,16 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             {mysql AND (submitted_at < :time OR id < :id)} {h2 AND (submitted_at < :time OR id < :id)}
             """;
 
+    private static final String PAGE = NEWEST.formatted("submitted_at, id", BEFORE_POSITION);
+
+    private static final String PAGE_OF_KEY = """
+            {first :atMost SELECT submitted_at, id FROM {table} {index {of}by_key}
+             WHERE cluster = {cluster} AND key_hash = :key AND task = :task AND state = {state} %s
+             ORDER BY {h2 cluster, key_hash, task, state,} submitted_at DESC, id DESC}
+            """.formatted(BEFORE_POSITION);
+
     private static final String NEXT_CLUSTER =
-            "{first 1 SELECT cluster FROM {tasks} {index state} WHERE cluster >= :from AND state_group IS NOT NULL ORDER BY cluster}";
+            "{first 1 SELECT cluster FROM {tasks} {index state} WHERE cluster >= :from AND {byState} ORDER BY cluster}";
 
     private static final String RUNNING_CLUSTERS =
             "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {nowMillis}";
@@ -157,108 +133,98 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return new HashMap<>(Map.of("previous", previous, "from", previous + '\u0001'));
     }
 
+    /** Joins one copy of the query for each state. Each copy reads the table that holds the tasks in its state. */
+    private static String inEach(Collection<TaskState> states, String query) {
+        return states.stream()
+                .sorted()
+                .map(state -> inState(state.name(), TaskHistory.holds(state), query))
+                .collect(Collectors.joining(") UNION ALL (", "(", ")"));
+    }
+
+    private static String inState(String state, boolean inHistory, String query) {
+        return query.replace("{state}", "'" + state + "'")
+                .replace("{table}", inHistory ? "{history}" : "{tasks}")
+                .replace("{of}", inHistory ? "history_" : "");
+    }
+
     /** @param otherUnreadable the number of unreadable records that the states of the tasks do not show */
     TaskCounts counts(long otherUnreadable) {
-        record Count(String state, long tasks) {}
         Map<String, Map<TaskState, Long>> byTask = new HashMap<>();
-        long unreadable = otherUnreadable;
-        for (String task : names()) {
-            Map<String, ?> parameters = Map.of("task", task, "atMost", TaskCounts.CAP);
-            for (Count count :
-                    connections.query(COUNTS, parameters, row -> new Count(row.getString(1), row.getLong(2)))) {
-                Optional<TaskState> state = TaskRows.state(count.state());
-                if (state.isPresent()) {
+        List<String> names = names(ALL_STATES);
+        for (String task : names) {
+            for (Map.Entry<TaskState, Long> count : connections.query(
+                    COUNTS,
+                    Map.of("task", task, "atMost", TaskCounts.CAP),
+                    row -> Map.entry(TaskState.valueOf(row.getString(1)), row.getLong(2)))) {
+                if (count.getValue() > 0) {
                     byTask.computeIfAbsent(OneLine.of(task), any -> new EnumMap<>(TaskState.class))
-                            .merge(state.get(), count.tasks(), (one, other) -> Math.min(one + other, TaskCounts.CAP));
-                } else {
-                    unreadable += count.tasks();
-                    quarantine.quarantineUnknownState(task, count.state());
+                            .put(count.getKey(), count.getValue());
                 }
             }
         }
-        return new TaskCounts(byTask, oldestDue(), unreadable);
+        long quarantined = connections
+                .query(COUNT_QUARANTINED, Map.of("atMost", TaskCounts.CAP), row -> row.getLong(1))
+                .get(0);
+        return new TaskCounts(byTask, oldestDue(names), otherUnreadable + quarantined);
     }
 
-    private Map<String, Duration> oldestDue() {
+    private Map<String, Duration> oldestDue(List<String> names) {
         Map<String, Duration> oldest = new HashMap<>();
-        for (IndexedQueue queue : queues()) {
+        for (DueQueues.Head queue : queues(names)) {
             connections
-                    .queryOne(OLDEST_DUE, queue.parameters(JdbcClaim.MAX_SKIPPED), row -> row.getLong(1))
-                    .map(Duration::ofMillis)
+                    .queryOne(
+                            OLDEST_DUE,
+                            parameters(queue, JdbcClaim.MAX_SKIPPED),
+                            row -> Duration.between(notBefore1970(row, "oldest"), SqlTimes.require(row, "clock")))
                     .ifPresent(due ->
                             oldest.merge(OneLine.of(queue.task()), due, BinaryOperator.maxBy(Duration::compareTo)));
         }
         return oldest;
     }
 
-    /** Adds up the queues of each name and signature. Once the count has reached its cap, only due tasks are read. */
+    /** The age of a much earlier time, which only a corrupt row has, would overflow. */
+    private static Instant notBefore1970(ResultSet row, String column) throws SQLException {
+        Instant time = SqlTimes.require(row, column);
+        return time.isBefore(Instant.EPOCH) ? Instant.EPOCH : time;
+    }
+
+    /** Adds up the queues of each name. Once the count of a name has reached its cap, only due tasks are read. */
     List<WaitingTasks> waiting() {
-        Map<List<String>, WaitingTasks> sums = new HashMap<>();
-        for (IndexedQueue queue : queues()) {
-            List<String> method = List.of(queue.task(), queue.signature());
-            WaitingTasks sum = sums.getOrDefault(method, new WaitingTasks(queue.task(), queue.signature(), 0, 0));
-            if (sum.due() < TaskCounts.CAP) {
-                connections
-                        .queryOne(
-                                QUEUE_LENGTH.replace("{due}", sum.count() < TaskCounts.CAP ? "" : DUE),
-                                queue.parameters(TaskCounts.CAP - (int) sum.due()),
-                                row -> new WaitingTasks(
-                                        sum.task(),
-                                        sum.signature(),
-                                        Math.min(TaskCounts.CAP, sum.count() + row.getLong(1)),
-                                        sum.due() + row.getLong(2)))
-                        .filter(added -> added.count() > 0)
-                        .ifPresent(added -> sums.put(method, added));
+        Map<String, List<WaitingTasks>> byName = new HashMap<>();
+        for (DueQueues.Head queue : queues(names(List.of(TaskState.PENDING, TaskState.RETRY_WAIT)))) {
+            List<WaitingTasks> parts = byName.computeIfAbsent(queue.task(), any -> new ArrayList<>());
+            long count = parts.stream().mapToLong(WaitingTasks::count).sum();
+            long due = parts.stream().mapToLong(WaitingTasks::due).sum();
+            if (due < TaskCounts.CAP) {
+                parts.addAll(connections.query(
+                        QUEUE_LENGTH.replace("{due}", count < TaskCounts.CAP ? "" : DUE),
+                        parameters(queue, TaskCounts.CAP - due),
+                        row -> new WaitingTasks(queue.task(), row.getString(1), row.getLong(2), row.getLong(3))));
             }
         }
-        return List.copyOf(sums.values());
+        return WaitingTasks.sum(byName.values().stream().flatMap(List::stream));
     }
 
-    private record IndexedQueue(String task, String signature, long hash, int level) {
-        Map<String, ?> parameters(int rowsAtMost) {
-            return Map.of("task", task, "signature", signature, "level", level, "atMost", rowsAtMost);
-        }
+    private List<DueQueues.Head> queues(List<String> names) {
+        return names.isEmpty() ? List.of() : connections.runAutoCommit(session -> DueQueues.heads(session, names));
     }
 
-    private List<IndexedQueue> queues() {
-        List<IndexedQueue> queues = new ArrayList<>();
-        Optional<IndexedQueue> next = queue(FIRST_QUEUE_OF_NEXT_NAME, after(""));
-        while (next.isPresent()) {
-            IndexedQueue queue = next.get();
-            if (queue.level() != DueQueues.BEFORE_FIRST_LEVEL) {
-                queues.add(queue);
-            }
-            next = queue(
-                            NEXT_QUEUE_OF_SIGNATURE,
-                            Map.of("task", queue.task(), "hash", queue.hash(), "level", queue.level() + 1))
-                    .or(() -> queue(NEXT_QUEUE_OF_NAME, Map.of("task", queue.task(), "hash", queue.hash() + 1)))
-                    .or(() -> queue(FIRST_QUEUE_OF_NEXT_NAME, after(queue.task())));
-        }
-        return queues;
+    private static Map<String, ?> parameters(DueQueues.Head queue, long atMost) {
+        return Map.of("task", queue.task(), "keyed", queue.keyed(), "priority", queue.priority(), "atMost", atMost);
     }
 
-    private Optional<IndexedQueue> queue(String sql, Map<String, ?> parameters) {
-        return connections.queryOne(
-                sql,
-                parameters,
-                row -> new IndexedQueue(
-                        row.getString(1),
-                        row.getString(2),
-                        row.getLong(3),
-                        Objects.requireNonNullElse(row.getObject(4, Integer.class), DueQueues.BEFORE_FIRST_LEVEL)));
-    }
-
-    /** Returns the names of all stored tasks. */
-    private List<String> names() {
+    /** Returns the names of the tasks in these states. */
+    private List<String> names(Collection<TaskState> states) {
+        String sql = "SELECT task FROM (" + inEach(states, NEXT_NAME) + ") n ORDER BY task LIMIT 1";
         List<String> names = new ArrayList<>();
-        for (Optional<String> next = nameAfter(""); next.isPresent(); next = nameAfter(next.get())) {
+        for (Optional<String> next = nameAfter(sql, ""); next.isPresent(); next = nameAfter(sql, next.get())) {
             names.add(next.get());
         }
         return names;
     }
 
-    private Optional<String> nameAfter(String previous) {
-        return connections.queryOne(NEXT_NAME, after(previous), row -> row.getString("task"));
+    private Optional<String> nameAfter(String sql, String previous) {
+        return connections.queryOne(sql, after(previous), row -> row.getString("task"));
     }
 
     /**
@@ -280,18 +246,15 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private List<FailedRun> failedRunsAfter(String name, int atMost) {
         Map<String, Object> parameters = after(name);
         parameters.put("atMost", atMost);
-        // A corrupt row may have a time long before 1970, whose age would overflow in milliseconds. So 0 is the
-        // minimum.
         return connections.query(
                 FAILED_RUNS,
                 parameters,
-                row -> new FailedRun(
-                        row.getString(1), row.getString(2), Instant.ofEpochMilli(Math.max(0, row.getLong(3)))));
+                row -> new FailedRun(row.getString(1), row.getString(2), notBefore1970(row, "failed_at")));
     }
 
     List<String> quarantined(String task, int atMost) {
         return connections
-                .query(QUARANTINED, Map.of("task", task, "atMost", MAX_SKIPPED), row -> row.getString("id"))
+                .query(QUARANTINED_WITH_KEY, Map.of("task", task, "atMost", MAX_SKIPPED), row -> row.getString("id"))
                 .stream()
                 .limit(atMost)
                 .toList();
@@ -307,10 +270,9 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     List<TaskRecord> list(TaskQuery query) {
-        List<String> names = query.task() == null ? names() : List.of(query.task());
-        List<StateRange> ranges = StateRange.of(query.states());
+        List<String> names = query.task() == null ? names(states(query)) : List.of(query.task());
         String key = query.key();
-        List<TaskRecord> page = list(names, ranges, key, query::matches, query.after(), query.atMost());
+        List<TaskRecord> page = list(names, query);
         if (key == null) {
             return page;
         }
@@ -336,24 +298,21 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     /** Finds the positions of a page in the index, and then reads only the rows of that page. */
-    private List<TaskRecord> list(
-            List<String> names,
-            List<StateRange> ranges,
-            @Nullable String taskKey,
-            Predicate<TaskRecord> wanted,
-            @Nullable Position start,
-            int atMost) {
+    private List<TaskRecord> list(List<String> names, TaskQuery query) {
+        Position start = query.after();
+        int atMost = query.atMost();
         List<TaskRecord> page = new ArrayList<>();
-        IndexEntry after = start == null ? null : new IndexEntry(start.submittedAt(), start.id());
+        IndexEntry after =
+                start == null ? new IndexEntry(SqlTimes.MAX, "") : new IndexEntry(start.submittedAt(), start.id());
         // The caller treats a short page as the last page.
         // So further tasks replace those that are corrupt or have changed meanwhile.
         for (int read = 0; page.size() < atMost && read - page.size() < MAX_SKIPPED; ) {
-            int size = Math.min(atMost - page.size(), TaskQuery.MAX);
-            List<IndexEntry> positions = positions(names, ranges, taskKey, after, size);
+            int size = atMost - page.size();
+            List<IndexEntry> positions = positions(names, query, after, size);
             read += positions.size();
             List<String> ids = positions.stream().map(IndexEntry::id).toList();
             quarantine.find(ids, false).stream()
-                    .filter(wanted)
+                    .filter(query::matches)
                     .sorted(Comparator.comparing(IndexEntry::of, NEWEST_FIRST))
                     .forEach(page::add);
             if (positions.size() < size) {
@@ -364,32 +323,24 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return page;
     }
 
-    private List<IndexEntry> positions(
-            List<String> names,
-            List<StateRange> ranges,
-            @Nullable String taskKey,
-            @Nullable IndexEntry after,
-            int atMost) {
-        String condition = after == null ? "" : BEFORE_POSITION;
-        String sql = "SELECT submitted_at, id FROM ("
-                + StateRange.unionAll(
-                        ranges,
-                        range -> taskKey == null
-                                ? range.newest("submitted_at, id", condition)
-                                : range.newestOfKey("submitted_at, id", condition))
+    private static Collection<TaskState> states(TaskQuery query) {
+        return query.states().isEmpty() ? ALL_STATES : query.states();
+    }
+
+    private List<IndexEntry> positions(List<String> names, TaskQuery query, IndexEntry after, int atMost) {
+        String taskKey = query.key();
+        String sql = "SELECT submitted_at, id FROM (" + inEach(states(query), taskKey == null ? PAGE : PAGE_OF_KEY)
                 + ") p ORDER BY submitted_at DESC, id DESC LIMIT :atMost";
-        Map<String, Object> parameters = new HashMap<>(Map.of("atMost", atMost));
+        Map<String, Object> parameters =
+                new HashMap<>(Map.of("atMost", atMost, "time", after.submittedAt(), "id", after.id()));
         if (taskKey != null) {
             parameters.put("key", connections.encryptedColumns().keyHash(taskKey));
-        }
-        if (after != null) {
-            parameters.putAll(Map.of("time", after.submittedAt().toEpochMilli(), "id", after.id()));
         }
         List<IndexEntry> newest = List.of();
         for (String task : names) {
             parameters.put("task", task);
             List<IndexEntry> ofTask = connections.query(
-                    sql, parameters, row -> new IndexEntry(Instant.ofEpochMilli(row.getLong(1)), row.getString(2)));
+                    sql, parameters, row -> new IndexEntry(SqlTimes.require(row, "submitted_at"), row.getString(2)));
             newest = Stream.concat(newest.stream(), ofTask.stream())
                     .sorted(NEWEST_FIRST)
                     .limit(atMost)

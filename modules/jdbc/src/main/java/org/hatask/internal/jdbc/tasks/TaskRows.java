@@ -2,7 +2,6 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -22,6 +21,7 @@ import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskRows {
 
-    /** The prefix of the state of a quarantined row. */
-    static final String QUARANTINE_PREFIX = "UNREADABLE:";
+    /** The state of a quarantined row. */
+    static final String QUARANTINED = "QUARANTINED";
 
     /** The attempts of a task that has not been started. */
     static final String NO_ATTEMPTS = "[]";
@@ -138,7 +138,7 @@ final class TaskRows {
     private boolean add(ResultSet row, boolean withPayloads) throws SQLException {
         // A row whose encryption key this node lacks is skipped, but is not corrupt. EncryptionKeyScan counts such
         // rows.
-        if (row.getString("state").startsWith(QUARANTINE_PREFIX)
+        if (row.getString("state").equals(QUARANTINED)
                 || !encryptedColumns.accepts(row.getString(EncryptedColumns.KEY_ID))) {
             return false;
         }
@@ -177,11 +177,11 @@ final class TaskRows {
                 row.getString("signature"),
                 Objects.requireNonNullElse(open(row, boundTo, "arguments", withPayloads), ""),
                 state,
-                Objects.requireNonNull(time(row, "submitted_at")),
+                SqlTimes.require(row, "submitted_at"),
                 row.getString("submitted_by"),
                 row.getString("idempotency_key"),
-                Objects.requireNonNull(time(row, "due_at")),
-                time(row, "expires_at"),
+                SqlTimes.require(row, "due_at"),
+                SqlTimes.read(row, "expires_at"),
                 row.getInt("max_attempts"),
                 row.getInt("attempts_before"),
                 row.getInt("failures"),
@@ -194,8 +194,8 @@ final class TaskRows {
                 withPayloads ? open(row, boundTo, "checkpoint", true) : row.getString("checkpoint"),
                 open(row, boundTo, "result", withPayloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
-                time(row, "ended_at"),
-                time(row, "failed_at"),
+                SqlTimes.read(row, "ended_at"),
+                SqlTimes.read(row, "failed_at"),
                 schedule(row),
                 batch(row),
                 new TaskFlow(
@@ -223,7 +223,8 @@ final class TaskRows {
         String id = row.getString("schedule_id");
         return id == null
                 ? null
-                : new ScheduledRun(id, require(Optional.ofNullable(time(row, "scheduled_for")), "its scheduled time"));
+                : new ScheduledRun(
+                        id, require(Optional.ofNullable(SqlTimes.read(row, "scheduled_for")), "its scheduled time"));
     }
 
     /** Reads the attempt that the claim has written. The column is not encrypted, so it must not supply a message. */
@@ -249,10 +250,5 @@ final class TaskRows {
         String worker = row.getString("worker");
         String node = row.getString("node_id");
         return worker == null || node == null ? null : new Lease(worker, node);
-    }
-
-    private static @Nullable Instant time(ResultSet row, String column) throws SQLException {
-        long millis = row.getLong(column);
-        return row.wasNull() ? null : Instant.ofEpochMilli(millis);
     }
 }

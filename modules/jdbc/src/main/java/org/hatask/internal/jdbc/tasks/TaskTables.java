@@ -10,6 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.springframework.util.StringUtils;
 
 /**
@@ -78,17 +79,36 @@ final class TaskTables {
                                         : database.plusMillis(
                                                 database.currentTime(), Long.toString(clockOffset.toMillis()))),
                         Map.entry("databaseTime", database.currentTime()),
-                        Map.entry("earliest", "-" + Long.MAX_VALUE),
+                        Map.entry("earliest", SqlTimes.literal(SqlTimes.MIN, database)),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),
                         Map.entry("summaryColumns", "cluster, " + Column.join(Column.IN_HISTORY, Column::summary)),
                         Map.entry("decryptable", encrypted.condition()),
-                        Map.entry("notOutdated", "(outdated_at IS NULL OR outdated_at > {nowMillis})")));
+                        Map.entry("keyed", indexed("(key_hash IS NOT NULL)", "keyed")),
+                        Map.entry("waiting", indexed("state IN ('PENDING', 'RETRY_WAIT')", "waiting = TRUE")),
+                        Map.entry(
+                                "unresolved",
+                                indexed("failed_at IS NOT NULL AND state <> 'QUARANTINED'", "unresolved = TRUE")),
+                        Map.entry("dismissed", indexed("state = 'FAILED' AND failed_at IS NULL", "dismissed = TRUE")),
+                        Map.entry(
+                                "notDismissed",
+                                indexed("(state <> 'FAILED' OR failed_at IS NOT NULL)", "dismissed = FALSE")),
+                        // The comparisons with infinity select one index each; see PostgreSQL's script.
+                        Map.entry("ready", "{waiting} {postgresql AND due_at >= '-infinity'}"),
+                        Map.entry("inLane", "{waiting} {postgresql AND due_at <= 'infinity'}"),
+                        Map.entry("byState", indexed("submitted_at >= '-infinity'", "TRUE")),
+                        Map.entry("running", "{byState} AND state = 'RUNNING'"),
+                        // A PENDING task that has run was interrupted, and continues despite its time to live.
+                        Map.entry(
+                                "outdated",
+                                "COALESCE(expires_at <= {now} AND (state = 'RETRY_WAIT' OR last_node_id IS NULL), FALSE)")));
     }
 
-    /** Returns the expression that computes the generated column {@code signature_hash} of a signature. */
-    static String hash(String signature) {
-        return "{postgresql hashtext(%1$s)}{mysql CRC32(%1$s)}{h2 ORA_HASH(CAST(%1$s AS VARCHAR))}"
-                .formatted(signature);
+    /**
+     * Returns the SQL for a condition of a partial index. MySQL and H2 have no such indexes, and keep the result of the condition in a
+     * generated column.
+     */
+    private static String indexed(String condition, String generated) {
+        return "{postgresql %1$s}{mysql %2$s}{h2 %2$s}".formatted(condition, generated);
     }
 
     private static Database requireSupported(Connection connection, JdbcStoreSettings settings) throws SQLException {

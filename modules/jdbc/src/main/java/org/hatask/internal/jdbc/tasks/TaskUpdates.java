@@ -20,10 +20,10 @@ import org.hatask.internal.jdbc.SqlSession;
 
 /**
  * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version
- * that was read. Finished tasks belong in the {@linkplain TaskHistory history table}; in PostgreSQL, the write moves
- * them there at once. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
+ * that was read. Succeeded and cancelled tasks move to the {@linkplain TaskHistory history table}.
+ * The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
  */
-record TaskUpdates(TaskStoreConnections connections, TaskHistory history, CorruptRowQuarantine quarantine) {
+record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
     /** Expects the parameters from {@link Column#values}. */
     static final String UPDATE = update(Column.UPDATED_COLUMNS);
@@ -80,8 +80,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
     }
 
     /**
-     * Writes the tasks, and returns for each task whether the version check passed. A task that is already in the
-     * history moves back to the task table.
+     * Writes the tasks, and returns for each task whether the version check passed.
      *
      * @param handlers the tasks to insert with the changes that pass the check, by the id of the changed task
      */
@@ -95,19 +94,27 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
                 .sorted(Comparator.comparing(i -> changed.get(i).id()))
                 .toList();
         List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        List<Boolean> written = writeToTaskTable(sorted, handlers);
+        List<Boolean> written;
+        try {
+            written = writeToTaskTable(sorted, handlers);
+        } catch (TaskStoreException e) {
+            // Rethrows the exception, unless the history already has a row with the id of a task.
+            Set<String> duplicates = quarantine.quarantineDuplicates(() -> distinctIds(sorted), e);
+            written = writeToTaskTable(
+                    sorted.stream()
+                            .map(task -> duplicates.contains(task.id()) ? task.summary() : task)
+                            .toList(),
+                    handlers);
+        }
         Boolean[] results = new Boolean[sorted.size()];
         for (int i = 0; i < results.length; i++) {
-            // If no row matched, either another node has changed the task, or the task is in the history (for example
-            // when
-            // an operator retries a failed task).
-            results[order.get(i)] = written.get(i) || history.moveBack(sorted.get(i));
+            results[order.get(i)] = written.get(i);
         }
         return List.of(results);
     }
 
     /**
-     * Writes the tasks in the given transaction, and skips those with an outdated version. Finished tasks move to the history later.
+     * Writes the tasks in the given transaction, and skips those with an outdated version.
      *
      * @return whether all tasks were written
      */
@@ -115,12 +122,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         List<TaskRecord> sorted =
                 changed.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
         LaneSignals.write(session, sorted, connections.encryptedColumns());
-        List<Boolean> written = lockAndUpdate(session, sorted);
-        boolean all = true;
-        for (int i = 0; i < sorted.size(); i++) {
-            all &= written.get(i) || history.moveBack(session, sorted.get(i));
-        }
-        return all;
+        return !lockAndUpdate(session, sorted).contains(false);
     }
 
     private List<Boolean> writeToTaskTable(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
@@ -129,12 +131,8 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             Set<String> written = updateInPostgreSql(sorted, handlers);
             return sorted.stream().map(task -> written.contains(task.id())).toList();
         }
-        return write(sorted, sorted.size() == 1 && handlers.isEmpty(), session -> {
-            List<Boolean> written = sorted.size() == 1
-                    ? List.of(session.update(UPDATE, values(sorted.get(0))) > 0)
-                    : session.database() == Database.MYSQL
-                            ? lockAndUpdate(session, sorted)
-                            : updateBatch(session, sorted);
+        return write(sorted, false, session -> {
+            List<Boolean> written = lockAndUpdate(session, sorted);
             insertHandlers(
                     session,
                     handlers,
@@ -164,16 +162,6 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
         });
     }
 
-    private List<Boolean> updateBatch(SqlSession session, List<TaskRecord> sorted) throws SQLException {
-        int[] counts = session.batch(UPDATE, sorted, this::values);
-        if (IntStream.of(counts).anyMatch(count -> count < 0)) {
-            throw new IllegalStateException(
-                    "The JDBC driver does not report which statements of a batch changed a row. Turn off the "
-                            + "driver option that rewrites batches or sends them in bulk.");
-        }
-        return IntStream.of(counts).mapToObj(count -> count > 0).toList();
-    }
-
     /** Compares the versions under a lock, because the drivers of MySQL and MariaDB may not report the counts of a batch. */
     private List<Boolean> lockAndUpdate(SqlSession session, List<TaskRecord> sorted) throws SQLException {
         Map<String, Long> versions = new HashMap<>();
@@ -195,6 +183,7 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
             }
         }
         session.batch(UPDATE, matching, this::values);
+        TaskHistory.move(session, matching);
         return written;
     }
 
@@ -205,15 +194,8 @@ record TaskUpdates(TaskStoreConnections connections, TaskHistory history, Corrup
     private Set<String> updateInPostgreSql(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
         List<TaskRecord> finished = new ArrayList<>();
         List<TaskRecord> open = new ArrayList<>();
-        sorted.forEach(task -> (task.state().isFinal() ? finished : open).add(task));
-        try {
-            return updateAndFinish(open, finished, handlers);
-        } catch (TaskStoreException e) {
-            // Rethrows the exception, unless the history already has a row with the id of a finished task.
-            Set<String> duplicates = quarantine.quarantineDuplicates(() -> distinctIds(finished), e);
-            finished.removeIf(task -> duplicates.contains(task.id()));
-            return updateAndFinish(open, finished, handlers);
-        }
+        sorted.forEach(task -> (TaskHistory.holds(task.state()) ? finished : open).add(task));
+        return updateAndFinish(open, finished, handlers);
     }
 
     private Set<String> updateAndFinish(

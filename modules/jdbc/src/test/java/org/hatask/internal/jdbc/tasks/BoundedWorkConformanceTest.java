@@ -40,6 +40,7 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Timeout;
@@ -124,7 +125,6 @@ abstract class BoundedWorkConformanceTest {
         }
         insert("ha_task", "other", BACKLOG, "PENDING", Map.of("task", "'other'"));
         insert("ha_task", "paused", BACKLOG, "PENDING", Map.of("task", "'bill'"));
-        insert("ha_task", "signature", BACKLOG, "PENDING", Map.of("signature", "'(int)void'"));
         insert(
                 "ha_task",
                 "future",
@@ -154,15 +154,10 @@ abstract class BoundedWorkConformanceTest {
                         keys,
                         "task_key",
                         "CASE WHEN n <= 3 THEN 'rare' ELSE 'common' END"));
-        insert(
-                "ha_task_history",
-                "failed",
-                BACKLOG,
-                "FAILED",
-                Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
+        insert("ha_task", "failed", BACKLOG, "FAILED", Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
         // The rows of another cluster come first in every index.
         insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
-        insert("ha_task_history", "foreign", BACKLOG, "FAILED", Map.of("cluster", "'bank'", "ended_at", "0"));
+        insert("ha_task_history", "foreign", BACKLOG, "CANCELLED", Map.of("cluster", "'bank'", "ended_at", "0"));
         if (statistics == Statistics.CURRENT) {
             analyze();
         }
@@ -202,7 +197,7 @@ abstract class BoundedWorkConformanceTest {
         String hash = database == Database.MYSQL ? "LEFT(SHA2(CONCAT('k', n), 256), 32)" : "MD5(CONCAT('k', n))";
         insertKeyed("sleeping", many, hash);
         insert(
-                "ha_task_history",
+                "ha_task",
                 "failed",
                 many,
                 "FAILED",
@@ -251,7 +246,12 @@ abstract class BoundedWorkConformanceTest {
         String batch = BatchIds.PREFIX + "0".repeat(24);
         String child = "CONCAT('" + batch + ".', LPAD(CONCAT(%s, ''), 10, '0'))";
         insert("ha_task", "", BACKLOG, "PENDING", Map.of("id", child.formatted("2 * n + 1")));
-        insert("ha_task_history", "", BACKLOG, "SUCCEEDED", Map.of("id", child.formatted("2 * n"), "ended_at", "n"));
+        insert(
+                "ha_task_history",
+                "",
+                BACKLOG,
+                "SUCCEEDED",
+                Map.of("batch_id", "'b'", "id", child.formatted("2 * n"), "ended_at", "n"));
         insertBatches("finished", BACKLOG, "SUCCEEDED", "'many'", "" + TOMORROW);
         insertBatches("overdue", BACKLOG, "RUNNING", "NULL", "n + 100");
         if (statistics == Statistics.CURRENT) {
@@ -363,7 +363,7 @@ abstract class BoundedWorkConformanceTest {
                 .containsEntry(TaskState.PENDING, (long) TaskCounts.CAP)
                 .containsEntry(TaskState.RUNNING, 30L));
         measure("waiting", capped, store -> assertThat(store.waiting())
-                .hasSize(6)
+                .hasSize(5)
                 .allMatch(queue -> queue.count() == TaskCounts.CAP)
                 .filteredOn(queue -> queue.task().equals("ranked"))
                 .allMatch(queue -> queue.due() == TaskCounts.CAP));
@@ -395,7 +395,7 @@ abstract class BoundedWorkConformanceTest {
                 .forEach(this::disableAutomaticStatistics);
     }
 
-    /** Inserts tasks named "mail" that have been due since 1970, unless the given SQL expressions say otherwise. */
+    /** Inserts tasks named "mail" that have been due since 1970, unless the given SQL expressions say otherwise. Times are in milliseconds. */
     private void insert(String table, String prefix, int count, String state, Map<String, String> special) {
         Map<String, String> columns = new HashMap<>(Map.of(
                 "id", "CONCAT('" + prefix + "', n)",
@@ -411,6 +411,8 @@ abstract class BoundedWorkConformanceTest {
         columns.putAll(Map.of("version", "1", "max_attempts", "1", "attempts_before", "0", "node_deaths", "0"));
         columns.put("cluster", "'shop'");
         columns.putAll(special);
+        columns.replaceAll((name, value) ->
+                name.endsWith("_at") ? database.plusMillis(SqlTimes.literal(Instant.EPOCH, database), value) : value);
         jdbc.execute("INSERT INTO " + table + " (" + String.join(", ", columns.keySet()) + ") SELECT "
                 + String.join(", ", columns.values()) + " FROM " + numbers(count));
     }

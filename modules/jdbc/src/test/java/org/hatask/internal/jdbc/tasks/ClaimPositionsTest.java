@@ -62,6 +62,6 @@ class ClaimPositionsTest {
             afterCommit.addAll(claim("mail", SLOW));
         }
 
-        assertThat(afterCommit).anyMatch(start -> start.dueAt() <= submittedAt);
+        assertThat(afterCommit).anyMatch(start -> start.dueAt().toEpochMilli() <= submittedAt);
     }
 }

@@ -314,7 +314,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         JdbcTaskStore plain = open(Mode.OFF, KEY);
         List<TaskRecord> tasks = fill(plain);
         releaseRunning(plain, tasks);
-        set("state", "UNREADABLE:PENDING", submitSecret(plain));
+        set("state", "QUARANTINED", submitSecret(plain));
         assertThat(dump()).contains(SECRET);
 
         JdbcTaskStore accepting = open(Mode.ACCEPT_UNENCRYPTED, KEY);

@@ -102,7 +102,7 @@ abstract class JdbcBatchConformanceTest extends BatchConformanceTest {
     @Test
     void aQuarantinedChildIsNotCounted() {
         store.changeBatch(BatchChange.of(batch(ID, 0)).withSubmitted(List.of(child(0))));
-        jdbc.update("UPDATE ha_task SET state = 'UNREADABLE:PENDING'");
+        jdbc.update("UPDATE ha_task SET state = 'QUARANTINED'");
 
         assertThat(store.countChildren(ID, 0, 1)).isEqualTo(new ChildCounts(0, 0, 0, 0));
     }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TimeZone;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -54,6 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -239,7 +241,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void noTextColumnForgesALogLine(CapturedOutput output) {
         String forged = "x\r\nFORGED\u2028FORGED\u0085FORGED\u001b[2J";
         List<String> ids = new ArrayList<>();
-        for (String column : List.of("id", "task", "signature", "state", "submitted_by", "progress", "cluster")) {
+        for (String column : List.of("id", "task", "signature", "attempts", "submitted_by", "progress", "cluster")) {
             TaskRecord task = submit(task("mail").build(newest));
             jdbc.update(
                     "UPDATE ha_task SET " + column + " = ? WHERE id = ?",
@@ -689,7 +691,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord open = submit(task("mail").key("open").build(newest));
         TaskRecord done =
                 change(Transitions.cancel(submit(task("mail").key("done").build(newest)), newest.now()));
-        newest.runMaintenance();
         assertThat(ids("ha_task")).containsExactly(open.id());
         assertThat(ids("ha_task_history")).containsExactly(done.id());
         assertThat(newest.find(List.of(open.id(), done.id()))).containsExactlyInAnyOrder(open, done);
@@ -720,7 +721,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .map(task -> Transitions.cancel(task, newest.now()))
                         .toList()))
                 .doesNotContain(false);
-        newest.runMaintenance();
         assertThat(ids("ha_task")).hasSize(3);
         assertThat(ids("ha_task_history")).hasSize(1200);
         List<String> listed = new ArrayList<>();
@@ -753,14 +753,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void aTaskThatIsRetriedComesBackFromTheHistory() {
+    void aFailedTaskStaysInTheTaskTable() {
         register("w.1");
         TaskRecord running = change(
                 submit(task("mail").build(newest)).claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(Transitions.markFailed(
                 running, newest.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
-        newest.runMaintenance();
-        assertThat(ids("ha_task_history")).containsExactly(failed.id());
+        assertThat(ids("ha_task")).containsExactly(failed.id());
         TaskRecord retried = change(Transitions.retry(failed, newest.now()));
         assertThat(ids("ha_task_history")).isEmpty();
         assertThat(newest.claim(request("w.1", ALL, 10)))
@@ -769,31 +768,18 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void aTaskAndItsKeyStayVisibleWhileTheTaskMoves() throws Exception {
+    void aTaskAndItsKeyStayVisibleWhileTheTaskMoves() {
         int rounds = 60;
-        AtomicBoolean over = new AtomicBoolean();
-        ExecutorService threads = Executors.newCachedThreadPool();
-        try {
-            Future<?> tidying = threads.submit(() -> {
-                while (!over.get()) {
-                    newest.runMaintenance();
-                }
-            });
-            for (int i = 0; i < rounds; i++) {
-                String key = "k" + i;
-                TaskRecord task = submit(task("mail").key(key).build(newest));
-                newest.replace(List.of(Transitions.cancel(task, newest.now())));
-                for (int look = 0; look < 3; look++) {
-                    assertThat(newest.find(List.of(task.id()))).hasSize(1);
-                    assertThat(submit(task("mail").key(key).build(newest)).id()).isEqualTo(task.id());
-                }
-            }
-            over.set(true);
-            tidying.get();
-        } finally {
-            over.set(true);
-            threads.shutdownNow();
-            assertThat(threads.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+        for (int i = 0; i < rounds; i++) {
+            String key = "k" + i;
+            TaskRecord task = submit(task("mail").key(key).build(newest));
+            CompletableFuture<?> move =
+                    CompletableFuture.runAsync(() -> change(Transitions.cancel(task, newest.now())));
+            do {
+                assertThat(newest.find(List.of(task.id()))).hasSize(1);
+                assertThat(submit(task("mail").key(key).build(newest)).id()).isEqualTo(task.id());
+            } while (!move.isDone());
+            move.join();
         }
         assertThat(newest.counts().byState()).containsEntry(TaskState.CANCELLED, (long) rounds);
     }
@@ -853,7 +839,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                                 .map(task -> Transitions.markSucceeded(task, newest.now(), "1"))
                                 .toList()))
                         .containsOnly(true);
-                newest.runMaintenance();
                 assertThat(ids("ha_task_history")).hasSize(3);
                 List<TaskRecord> open = others.stream()
                         .filter(task ->
@@ -963,10 +948,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .build(newest))
                 .toList());
         TaskRecord ended = change(Transitions.cancel(tasks.get(7), newest.now()));
-        newest.runMaintenance();
         corrupt("ha_task", "attempts = '[{'", tasks.get(0));
         corrupt("ha_task", "failure = '{\"kind\":\"NONSENSE\"}'", tasks.get(1));
-        corrupt("ha_task", "state = 'FROZEN'", tasks.get(2));
+        corrupt("ha_task", "priority = 5000", tasks.get(2));
         corrupt("ha_task", "state = 'RUNNING', worker = 'w.1'", tasks.get(3));
         corrupt(
                 "ha_task",
@@ -993,7 +977,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .isThrownBy(() -> submit(task("mail").key("k0").build(newest)))
                 .withMessageContaining(id(tasks, 0));
 
-        jdbc.update("UPDATE ha_task SET attempts = '[]', state = 'PENDING' WHERE id = ?", id(tasks, 0));
+        jdbc.update("UPDATE ha_task SET attempts = '[]', state = quarantined_from WHERE id = ?", id(tasks, 0));
         assertThat(pending(newest)).extracting(TaskRecord::id).containsExactly(id(tasks, 0));
         assertThat(newest.counts().unreadable()).isEqualTo(5);
     }
@@ -1002,16 +986,16 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void quarantinedTasksAreListedIfTheyHaltAKey() {
         TaskFlow keyed = new TaskFlow("a", 0, true, null);
         TaskRecord waiting = submit(task("mail").build(newest).withFlow(keyed));
-        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", waiting);
+        corrupt("ha_task", "state = 'QUARANTINED'", waiting);
+        corrupt(
+                "ha_task_history",
+                "state = 'QUARANTINED'",
+                change(Transitions.cancel(submit(task("mail").build(newest).withFlow(keyed)), newest.now())));
         corrupt(
                 "ha_task",
-                "state = 'UNREADABLE:SUCCEEDED'",
-                submit(task("mail").build(newest).withFlow(keyed)));
-        corrupt(
-                "ha_task",
-                "state = 'UNREADABLE:PENDING'",
+                "state = 'QUARANTINED'",
                 submit(task("fax").build(newest).withFlow(keyed)));
-        corrupt("ha_task", "state = 'UNREADABLE:PENDING'", submit(task("mail").build(newest)));
+        corrupt("ha_task", "state = 'QUARANTINED'", submit(task("mail").build(newest)));
         submit(task("mail").build(newest).withFlow(keyed));
 
         assertThat(newest.quarantined("mail", 10)).containsExactly(waiting.id());
@@ -1031,20 +1015,26 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
-    void recordsInAnUnknownStateAreSetAsideWhenTheyAreCounted(CapturedOutput output) {
+    void theTableRefusesAnUnknownState() {
         TaskRecord task = submit(task("mail").build(newest));
-        corrupt("ha_task", "state = 'FROZEN'", task);
-        assertThat(newest.counts().unreadable()).isEqualTo(1);
-        assertThat(newest.counts().unreadable()).isEqualTo(1);
-        assertThat(output.getAll().split("'FROZEN'", -1)).hasSize(2);
-        assertThat(jdbc.queryForObject("SELECT state FROM ha_task", String.class))
-                .isEqualTo("UNREADABLE:FROZEN");
+        assertThatExceptionOfType(DataAccessException.class)
+                .isThrownBy(() -> corrupt("ha_task", "state = 'FROZEN'", task))
+                .withMessageMatching("(?is).*constraint.*");
+    }
+
+    /** Returns SQL for times that the columns accept, but that no task can have. */
+    private List<String> impossibleTimes() {
+        return switch (database()) {
+            case POSTGRESQL -> List.of("'infinity'", "'200000-01-01'", "'1969-01-01'", "'-infinity'");
+            case MYSQL -> List.of("'1969-01-01'", "'1000-01-01'", "'0001-01-01'");
+            default -> List.of("'200000-01-01'", "'1969-01-01'", "'-200000-01-01'");
+        };
     }
 
     @Test
     void aListSkipsRowsWithImpossibleSubmissionTimes() {
         TaskRecord honest = submit(task("mail").build(newest));
-        for (long time : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, -1}) {
+        for (String time : impossibleTimes()) {
             corrupt("ha_task", "submitted_at = " + time, submit(task("mail").build(newest)));
         }
 
@@ -1058,7 +1048,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         List<String> changes = new ArrayList<>();
         for (long value : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, 1L << 40, -Long.MAX_VALUE, Long.MIN_VALUE}) {
-            for (String column : List.of("version", "submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
+            for (String column : List.of("version", "claim_no")) {
                 changes.add(column + " = " + value);
             }
             jdbc.update(
@@ -1066,14 +1056,18 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     "w" + value,
                     value);
         }
-        for (String column : List.of("max_attempts", "attempts_before", "failures", "node_deaths")) {
+        for (String column : List.of("submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
+            impossibleTimes().forEach(time -> changes.add(column + " = " + time));
+            changes.add(column + " = '9999-12-30'");
+        }
+        for (String column : List.of("priority", "max_attempts", "attempts_before", "failures", "node_deaths")) {
             changes.addAll(List.of(column + " = " + Integer.MAX_VALUE, column + " = " + Integer.MIN_VALUE));
         }
         for (String change : changes) {
             for (String state : List.of(
                     "state = 'PENDING'",
                     "state = 'RUNNING', worker = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'",
-                    change.startsWith("ended_at") ? "state = 'FAILED'" : "state = 'FAILED', ended_at = 1")) {
+                    change.startsWith("ended_at") ? "state = 'FAILED'" : "state = 'FAILED', ended_at = '2000-01-01'")) {
                 corrupt("ha_task", state + ", " + change, submit(task("mail").build(newest)));
             }
         }
@@ -1104,28 +1098,20 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(find(honest.id()).state() == TaskState.RUNNING).isFalse();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRowWhoseIdIsInTheHistoryIsQuarantinedAndTheOthersFinish(boolean alreadyEnded) {
+    @Test
+    void aRowWhoseIdIsInTheHistoryIsQuarantinedAndTheOthersFinish() {
         TaskRecord old = change(Transitions.cancel(submit(task("mail").build(newest)), newest.now()));
-        newest.runMaintenance();
         TaskRecord planted = submit(task("mail").build(newest));
         TaskRecord honest = submit(task("mail").build(newest));
         corrupt("ha_task_history", "version = 1, id = '" + planted.id() + "'", old);
         assertThat(newest.summaries(List.of(planted.id()))).hasSize(1);
 
-        if (alreadyEnded) {
-            corrupt("ha_task", "state = 'CANCELLED', ended_at = 1", planted);
-            change(Transitions.cancel(honest, newest.now()));
-        } else {
-            assertThat(newest.replace(List.of(
-                            Transitions.cancel(planted, newest.now()), Transitions.cancel(honest, newest.now()))))
-                    .endsWith(true);
-        }
-        newest.runMaintenance();
+        assertThat(newest.replace(
+                        List.of(Transitions.cancel(planted, newest.now()), Transitions.cancel(honest, newest.now()))))
+                .endsWith(true);
 
         assertThat(jdbc.queryForObject("SELECT state FROM ha_task", String.class))
-                .startsWith("UNREADABLE:");
+                .isEqualTo("QUARANTINED");
         assertThat(jdbc.queryForList("SELECT state FROM ha_task_history", String.class))
                 .containsExactly("CANCELLED", "CANCELLED");
     }

@@ -182,16 +182,16 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
         JdbcStoreSettings creating =
                 new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
-        jdbc.execute("DROP INDEX ha_task_held");
+        jdbc.execute("DROP INDEX ha_task_failed");
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
         });
-        assertThat(output).contains("lock timeout").contains("CREATE INDEX CONCURRENTLY IF NOT EXISTS ha_task_held");
+        assertThat(output).contains("lock timeout").contains("CREATE INDEX CONCURRENTLY IF NOT EXISTS ha_task_failed");
 
         open(pool, creating).afterPropertiesSet();
 
-        assertThat(jdbc.queryForObject("SELECT to_regclass('ha_task_held') IS NOT NULL", Boolean.class))
+        assertThat(jdbc.queryForObject("SELECT to_regclass('ha_task_failed') IS NOT NULL", Boolean.class))
                 .isTrue();
     }
 
@@ -335,7 +335,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             new JdbcTemplate(dataSource()).execute("""
                     INSERT INTO ha_task (cluster, id, version, task, signature, state, submitted_at, submitted_by, due_at, max_attempts,
                                          attempts_before, node_deaths, cancel_requested, arguments, attempts)
-                    SELECT 'shop', n, 1, 'mail', '%s', 'PENDING', n, 'n1', n, 1, 0, 0, FALSE, '[]', '[]' FROM generate_series(1, %d) n;
+                    SELECT 'shop', n, 1, 'mail', '%s', 'PENDING', now(), 'n1', to_timestamp(n), 1, 0, 0, FALSE, '[]', '[]' FROM generate_series(1, %d) n;
                     DELETE FROM ha_task
                     """.formatted(WANTED.signature(), dead));
             try (HikariDataSource own = newPool(dataSource());
@@ -352,7 +352,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                             assertThat(store.claim(request("w.1", ALL, 5))).hasSize(1));
                 }
                 TaskRecord late = submit(task("mail").build(newest));
-                jdbc.update("UPDATE ha_task SET due_at = 5 WHERE id = ?", late.id());
+                jdbc.update("UPDATE ha_task SET due_at = TIMESTAMP '2000-01-01 00:00:00' WHERE id = ?", late.id());
                 eventually(() -> assertThat(store.claim(request("w.1", ALL, 5))).hasSize(1));
             }
             eventually(() -> assertThat(jdbc.queryForObject(

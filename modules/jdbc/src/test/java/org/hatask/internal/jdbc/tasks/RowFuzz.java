@@ -37,6 +37,7 @@ import org.hatask.internal.tracing.PropagatedContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -121,9 +122,13 @@ class RowFuzz {
         store.submit(
                 List.of(TaskRecord.submitted("t1", "work", "()", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
         Map<String, Object> column = columns.get(Byte.toUnsignedInt(input[0]) % columns.size());
-        jdbc.update(
-                "UPDATE ha_task SET " + column.get("column_name") + " = ?",
-                value((String) column.get("data_type"), Arrays.copyOfRange(input, 1, input.length)));
+        try {
+            jdbc.update(
+                    "UPDATE ha_task SET " + column.get("column_name") + " = ?",
+                    value((String) column.get("data_type"), Arrays.copyOfRange(input, 1, input.length)));
+        } catch (DataIntegrityViolationException refusedByTheTable) {
+            return;
+        }
 
         store.counts();
         store.waiting();
@@ -139,6 +144,7 @@ class RowFuzz {
         ByteBuffer number = ByteBuffer.wrap(Arrays.copyOf(bytes, Long.BYTES));
         return switch (type) {
             case "BIGINT" -> number.getLong();
+            case "TIMESTAMP WITH TIME ZONE" -> Instant.ofEpochMilli(number.getLong());
             case "INTEGER" -> number.getInt();
             case "BOOLEAN" -> number.get() != 0;
             default -> new String(bytes, UTF_8);

@@ -160,7 +160,7 @@ public abstract class ScheduleTableConformanceTest {
         schedules.delete(second);
         assertThat(schedules.find(first.key())).isEmpty();
 
-        jdbc().update("UPDATE ha_task SET scheduled_for = 1");
+        jdbc().update("UPDATE ha_task SET scheduled_for = TIMESTAMP '2000-01-01 00:00:00'");
         assertThat(store.find(List.of("r1"))).as("a forged planned time").isEmpty();
     }
 
